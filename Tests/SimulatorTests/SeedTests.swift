@@ -42,6 +42,13 @@ import Testing
     #expect(seed != nil)
   }
 
+  @Test func `grant a lock to one client at a time and keep permissions revoked`() {
+    let reports = (UInt64(1)...5).map { Simulation.runAccess(seed: $0) }
+    #expect(reports.flatMap(\.violations) == [])
+    #expect(reports.allSatisfy { $0.counters.lockGrants > 5 && $0.counters.denials > 20 })
+    #expect(reports.contains { $0.terms > 1 })
+  }
+
   @Test(arguments: [UInt64(3), 7, 30])
   func `replay exactly`(seed: UInt64) {
     #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))

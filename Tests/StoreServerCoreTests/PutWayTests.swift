@@ -44,7 +44,7 @@ import Testing
       case .send(let frame, _): pieces = frame
       case .disk(let operations, _):
         for case .write(_, _, let bytes) in operations { pieces.append(bytes) }
-      case .mark, .reply, .peers, .wake, .report, .stop: break
+      case .mark, .reply, .peers, .wake, .password, .report, .stop: break
       }
       payloads += pieces.filter { $0.count >= value.count }.map(Piece.init)
     }

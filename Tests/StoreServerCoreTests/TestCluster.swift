@@ -46,6 +46,7 @@ final class TestCluster {
   var nodes: [NodeID: TestNode] = [:]
   var ids: [NodeID]
   var answers: [RequestOrigin: Answers] = [:]
+  var passwordJobs: [PasswordJob] = []
   var instant = Instant(nanoseconds: 0)
   /// Frames between these members are lost.
   var cut: Set<NodeID> = []
@@ -74,6 +75,7 @@ final class TestCluster {
         wal: WriteAheadLog.Configuration(segmentBytes: 1 << 18, batchBytesMax: 1 << 16))
       configuration.limits.batchBytesMax = 1 << 16
       configuration.limits.requestBytesMax = 1 << 17
+      configuration.tokenSecretOffer = Bytes("secret of \(id)")
       change(&configuration)
       nodes[id] = TestNode(configuration)
     }
@@ -148,6 +150,7 @@ final class TestCluster {
       if !cut.contains(id), !cut.contains(peer) { frames.append((id, peer, bytes)) }
     case .mark(let mark): node.mark = mark
     case .reply(let batch): take(batch)
+    case .password(let job): passwordJobs.append(job)
     case .peers(let peers): node.configuration.roster = peers.roster
     case .wake(let due): node.wake = due
     case .report(let report): node.reports.append(report)

@@ -15,6 +15,8 @@ struct ClientConnection {
     case administrator
     /// Reads a backup.
     case backup
+    /// One of `ScriptedCalls`.
+    case script
     /// Nobody waits for the answer.
     case nobody
   }
@@ -150,6 +152,7 @@ extension World {
     case .first(let host, let owed): firstCallerReceived(host, owed, reply)
     case .administrator: administrator?.received(reply, on: connection)
     case .backup: disaster?.received(reply, on: connection)
+    case .script: access?.calls.received(reply, on: connection)
     case .nobody: break
     }
   }

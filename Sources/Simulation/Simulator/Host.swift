@@ -238,6 +238,7 @@ extension World {
       host.past.note(revision: revision, figures: figures)
     case .reply(let batch):
       reply(batch, from: host)
+    case .password: violations.append("a password is checked, though no client has one")
     case .report(let report):
       take(report, from: host)
     case .stop(let reason):

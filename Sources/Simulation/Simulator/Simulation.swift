@@ -42,6 +42,9 @@ public enum Simulation {
     public var corruptions = 0
     public var damagedReads = 0
     public var repairs = 0
+    /// Locks that were granted, and requests that were denied after a revocation.
+    public var lockGrants = 0
+    public var denials = 0
 
     public init() {}
   }
@@ -83,9 +86,16 @@ public enum Simulation {
     RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
     + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
 
+  private static let accessBugs = [
+    KeySpacePlantedBug.revokedPermissionKept.rawValue, KeySpacePlantedBug.authForgotten.rawValue,
+    StorePlantedBug.lockGrantedEarly.rawValue,
+  ]
+
   /// Runs one seed with one of `plantedBugs`.
   public static func run(seed: UInt64, planted name: String) -> Report {
-    let world = world(seed: seed, replacesMembers: seed % 3 == 0)
+    let world =
+      accessBugs.contains(name)
+      ? accessWorld(seed: seed) : world(seed: seed, replacesMembers: seed % 3 == 0)
     world.clientBug = ClientPlantedBug(rawValue: name)
     for host in world.hosts {
       host.configuration.raftBug = RaftPlantedBug(rawValue: name)
@@ -107,6 +117,15 @@ public enum Simulation {
     run(world(seed: seed, replacesMembers: true), seed)
   }
 
+  /// Runs one seed in which users contend for a lock and lose permissions.
+  public static func runAccess(seed: UInt64) -> Report { run(accessWorld(seed: seed), seed) }
+
+  private static func accessWorld(seed: UInt64) -> World {
+    let world = World(seed: seed, sabotage: nil)
+    world.access = AccessScenario(in: world)
+    return world
+  }
+
   private static func world(seed: UInt64, replacesMembers: Bool) -> World {
     var random = PRNG(seed: seed)
     var plan = FaultPlan(random: &random)
@@ -125,7 +144,7 @@ public enum Simulation {
   }
 
   private static func run(_ world: World, _ seed: UInt64) -> Report {
-    world.run()
+    if let access = world.access { access.run() } else { world.run() }
     return Report(
       seed: seed, trace: world.trace.value, violations: world.violations,
       counters: world.counters, terms: world.leaders.termCount, revision: world.knownRevision)

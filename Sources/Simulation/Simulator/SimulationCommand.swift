@@ -22,7 +22,7 @@ public struct SimulationCommand: Sendable {
     flags.declare(
       "scenario", .text, default: "all",
       help: "store: the members alone; members: the same, and every seed replaces some; "
-        + "control-plane: reconcilers and nodes on them; "
+        + "access: users and locks; control-plane: reconcilers and nodes on them; "
         + "workloads: one controller in each seed; "
         + "pod-life: one pod, with a kill behind every effect; or all")
     flags.declare("story", .text, help: "only this story of the scenario workloads: \(stories)")
@@ -75,6 +75,10 @@ public struct SimulationCommand: Sendable {
     for seed in range.seeds where scenario.includes(.members) {
       let report = Simulation.runReplacingMembers(seed: seed)
       if tell(report.violations, "members", seed, report.trace) { failed += 1 }
+    }
+    for seed in range.seeds where scenario.includes(.access) {
+      let report = Simulation.runAccess(seed: seed)
+      if tell(report.violations, "access", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.controlPlane) {
       let report = ControlSimulation.run(seed: seed, options: options)
@@ -164,6 +168,7 @@ public struct SimulationCommand: Sendable {
 private enum Scenario: String, CaseIterable {
   case store
   case members
+  case access
   case controlPlane = "control-plane"
   case workloads
   case podLife = "pod-life"

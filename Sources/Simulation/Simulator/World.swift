@@ -29,6 +29,7 @@ final class World {
     case administer
     case saveBackup
     case corrupt
+    case script(timer: Int)
     case control(ControlCluster.Happening)
   }
 
@@ -74,6 +75,7 @@ final class World {
   var administrator: Administrator?
   var disaster: Disaster?
   var corruption: Corruption?
+  var access: AccessScenario?
   /// The history has been checked, and revisions do not follow it any more.
   var isHistoryOver = false
   /// Each start of a member has another key for its files, or none.
@@ -161,6 +163,7 @@ final class World {
     case .sample: sample()
     case .administer: administrator?.act()
     case .corrupt: corruption?.act()
+    case .script(let timer): access?.calls.fire(timer)
     case .saveBackup: disaster?.saveBackup()
     case .control(let happening): control?.happen(happening)
     }

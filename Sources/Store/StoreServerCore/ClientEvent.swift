@@ -28,9 +28,22 @@ public enum Method: UInt8, Sendable, CaseIterable {
   case memberAdd, memberRemove, memberUpdate, memberPromote, moveLeader
   case snapshot, defragment
   case importApply
+  case rangeStream, downgrade
+  case authEnable, authDisable, authStatus, authenticate
+  case userAdd, userGet, userList, userDelete, userChangePassword, userGrantRole, userRevokeRole
+  case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
+  case lock, unlock, campaign, proclaim, leader, observe, resign
 
   /// Both directions stay open and carry many messages.
   public var isStream: Bool { self == .watch || self == .leaseKeepAlive }
+
+  /// One request has many responses.
+  public var isServerStream: Bool { self == .snapshot || self == .rangeStream || self == .observe }
+
+  /// The call may stay open for any time.
+  public var isLongLived: Bool {
+    isStream || self == .lock || self == .campaign || self == .observe
+  }
 }
 
 /// What a client does.

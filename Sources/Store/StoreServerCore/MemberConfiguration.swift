@@ -40,6 +40,8 @@ public struct MemberConfiguration: Sendable {
   /// The certificate roles' JSON document that a cluster without one begins with. Until one is
   /// applied, requests are refused.
   public var certificateRoles: Bytes?
+  /// Secret random bytes, which become the key for simple tokens if the store has none.
+  public var tokenSecretOffer = Bytes()
   /// What Status reports as the server's version and as its storage's.
   public var version: String
   public var storageVersion = "3.6.0"

@@ -38,6 +38,8 @@ public enum MemberEffect: Sendable {
   /// Keep this at once where it outlives the process: the effects behind it show what it tells of.
   case mark(AppliedMark)
   case reply(ReplyBatch)
+  /// Do this on another thread.
+  case password(PasswordJob)
   /// Talk to these from now on. Make their roster durable first, for the next start.
   case peers(Peers)
   /// Step `.resume` at this time, or soon after.

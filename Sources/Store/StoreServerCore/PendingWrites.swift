@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import KVStore
 import Raft
 
@@ -14,7 +15,11 @@ struct PendingWrites {
     case keepAlive(RequestOrigin)
     case memberChange(RequestOrigin, MemberChange)
     /// A write that is refused as soon as the alarm stands, which is proposed in its place.
-    case overQuota(RequestOrigin)
+    indirect case overQuota(Client)
+    /// A step of a call to the Lock or Election service.
+    case lock(RequestOrigin)
+    /// An Authenticate call that waits for the store to have a token secret.
+    indirect case authenticate(RequestOrigin, AuthenticateRequest)
     /// The member itself.
     case own
   }

@@ -26,6 +26,13 @@ struct WaitingRead {
     case status
     case backup
     case defragment
+    indirect case rangeStream(RangeRequest)
+    indirect case downgrade(DowngradeRequest)
+    indirect case auth(AuthQuery)
+    indirect case authenticate(AuthenticateRequest)
+    indirect case password(PasswordJob)
+    /// A step of a call to the Lock or Election service.
+    case lockQueue
 
     init(_ request: RangeRequest) {
       self = request.isPlainGet ? .key(request.key) : .range(request)
@@ -36,7 +43,8 @@ struct WaitingRead {
       switch self {
       case .members, .status: true
       case .key, .range, .transaction, .leaseTimeToLive, .leases, .alarms, .certificateRoles,
-        .hashKV, .hash, .backup, .defragment:
+        .hashKV, .hash, .backup, .defragment, .rangeStream, .downgrade, .auth, .authenticate,
+        .password, .lockQueue:
         false
       }
     }
@@ -60,6 +68,8 @@ struct ReadQueue {
   private static let keptRoom = 256
 
   private(set) var count = 0
+  /// How many linearizable reads were ever added.
+  private(set) var addedCount: UInt64 = 0
   private var gathered: [WaitingRead] = []
   /// In the order in which they were begun.
   private var rounds = Deque<Round>()
@@ -73,6 +83,7 @@ struct ReadQueue {
   mutating func add(_ read: consuming WaitingRead) {
     gathered.append(read)
     count += 1
+    addedCount += 1
   }
 
   /// A read of the state as it is.

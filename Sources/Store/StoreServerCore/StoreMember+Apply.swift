@@ -97,6 +97,9 @@ extension StoreMember {
         case .keepAlive(let origin): answerKeepAlive(origin, bytes)
         case .memberChange(let origin, let change): wait(for: .change(change), toAnswer: origin)
         case .overQuota: end(write.client, .noSpace)
+        case .lock(let origin): lockWriteApplied(copyOfReply(bytes), for: origin)
+        case .authenticate(let origin, let request):
+          queue(.authenticate(request), origin, nil, isSerializable: true)
         case .own: break
         }
       case .refused(let error):
@@ -107,6 +110,9 @@ extension StoreMember {
       }
     }
   }
+
+  /// Returns bytes of the reply's buffer in storage of their own, so that the buffer is not shared.
+  func copyOfReply(_ range: Range<Int>) -> Bytes { Bytes(reply.buffer.bytes[range].array) }
 
   // MARK: - What members propose of themselves
 
@@ -184,12 +190,6 @@ extension StoreMember {
     own.note(topic, number: pending.nextNumber)
     propose(kind, body, identity, for: .own)
   }
-}
-
-extension ClientIdentity {
-  /// Where roles are in force, the store itself acts as its administrator would.
-  static let store = ClientIdentity(
-    commonName: Bytes(), organizations: [CertificateRoles.administrator])
 }
 
 /// What a member has proposed of itself: one at a time of each.

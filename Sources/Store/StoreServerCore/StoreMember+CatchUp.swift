@@ -76,10 +76,7 @@ extension StoreMember {
     guard !catchUp.isOver else { return }
     catchUp.ticksAlone = raft.leader == nil ? catchUp.ticksAlone + 1 : 0
     let instant = now.instant
-    for read in catchUp.reads where read.deadline <= instant {
-      counters.readsFailed += 1
-      reply.items.append(.end(read.origin, .timedOut))
-    }
+    for read in catchUp.reads where read.deadline <= instant { expire(read) }
     catchUp.reads.removeAll { $0.deadline <= instant }
   }
 
@@ -88,6 +85,7 @@ extension StoreMember {
     // What a new cluster needs before it is fully of use does not wait for the next tick.
     publishAttributes()
     seedCertificateRoles()
+    releaseHeldWrites()
     for read in catchUp.reads { reads.addReady(read) }
     catchUp.reads = []
     while !catchUp.watches.isEmpty {

@@ -107,10 +107,13 @@ extension StoreMember {
     for client: PendingWrites.Client
   ) {
     let number = pending.add(client, deadline: requestDeadline)
-    gathered.add(
-      Command(
-        kind: kind, origin: configuration.id, request: number, identity: identity, body: body),
-      at: now.instant)
+    let command = Command(
+      kind: kind, origin: configuration.id, request: number, identity: identity, body: body)
+    if kind == .auth || (identity?.user != nil && !keySpace.isAuthUsed) {
+      return admit(
+        HeldWrite(command: command, until: now.instant + configuration.electionTimeout * 3))
+    }
+    gathered.add(command, at: now.instant)
   }
 
   /// Whether a further request is one too many.
@@ -250,16 +253,23 @@ extension StoreMember {
       gathered.removeAll { $0.origin == id && $0.request < live }
     }
     for read in reads.removeExpired(at: now.instant) {
-      counters.readsFailed += 1
-      reply.items.append(.end(read.origin, .timedOut))
+      expire(read)
     }
+  }
+
+  mutating func expire(_ read: WaitingRead) {
+    counters.readsFailed += 1
+    if case .lockQueue = read.query { return failLockCall(read.origin, .timedOut) }
+    reply.items.append(.end(read.origin, .timedOut))
   }
 
   /// Ends a client's call, or its stream, with a status.
   mutating func end(_ client: PendingWrites.Client, _ status: EtcdStatus) {
     switch client {
-    case .unary(let origin), .memberChange(let origin, _), .overQuota(let origin):
+    case .unary(let origin), .memberChange(let origin, _), .authenticate(let origin, _):
       reply.items.append(.end(origin, status))
+    case .overQuota(let refused): end(refused, status)
+    case .lock(let origin): failLockCall(origin, status)
     case .keepAlive(let origin): endKeepAlive(origin, status)
     case .own: break
     }

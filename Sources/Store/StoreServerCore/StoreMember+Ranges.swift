@@ -1,6 +1,7 @@
 import Base
 import EtcdAPI
 import KVStore
+import Protobuf
 
 /// Ranges too long for one turn: they are read on, turn by turn, at the revision at which they
 /// began. An answer too long for one turn is written part by part, as fast as its client takes it.
@@ -14,6 +15,8 @@ struct OpenRanges {
   struct Sending {
     let origin: RequestOrigin
     var answer: RangeResult
+    /// Each part is a message of a RangeStream call.
+    let isStream: Bool
   }
 
   /// Ranges of one size, which wait only for each other.
@@ -43,7 +46,7 @@ struct OpenRanges {
   /// The long answers whose clients take more, in the order of their turns.
   var sending = Deque<Sending>()
   /// The long answers whose clients have not taken the last parts. Looked up only.
-  var congested: [RequestOrigin: RangeResult] = [:]
+  var congested: [RequestOrigin: Sending] = [:]
 
   var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
   var hasWork: Bool { count > congested.count }
@@ -53,6 +56,7 @@ extension StoreMember {
   /// Answers a range at once where that is a matter of one key, else step by step.
   mutating func answerRange(_ read: WaitingRead, _ request: RangeRequest) {
     if request.rangeEnd.isEmpty || request.countOnly {
+      if case .rangeStream = read.query { return streamAtOnce(read, request) }
       let start = reply.buffer.count
       do throws(KVError) {
         try keySpace.range(
@@ -71,6 +75,19 @@ extension StoreMember {
     }
   }
 
+  private mutating func streamAtOnce(_ read: WaitingRead, _ request: RangeRequest) {
+    var response = ByteBuffer()
+    do throws(KVError) {
+      try keySpace.range(request, identity: read.identity, header: header, into: &response)
+    } catch {
+      return reply.items.append(.end(read.origin, error.status))
+    }
+    let start = reply.buffer.count
+    reply.buffer.write(bytes: response.take(), field: 1)
+    reply.items.append(.message(read.origin, bytes: start..<reply.buffer.count))
+    reply.items.append(.end(read.origin, .ok))
+  }
+
   private mutating func beginRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
     var reading: RangeReading
     do throws(KVError) {
@@ -83,7 +100,7 @@ extension StoreMember {
       keySpace.continueRange(&reading, keysMax: OpenRanges.keysPerStep)
     }
     ranges.keysRead += reading.keysSeen
-    guard !reading.isFinished else { return send(reading.answer, to: read.origin) }
+    guard !reading.isFinished else { return send(reading.answer, for: read) }
     ranges.lanes[lane].open.append(OpenRanges.Open(read: read, request: request, reading: reading))
   }
 
@@ -112,7 +129,7 @@ extension StoreMember {
       keySpace.continueRange(&open.reading, keysMax: OpenRanges.keysPerStep)
       ranges.keysRead += OpenRanges.keysPerStep
       if open.reading.isFinished {
-        send(open.reading.answer, to: open.read.origin)
+        send(open.reading.answer, for: open.read)
       } else {
         ranges.lanes[lane].open.append(open)
       }
@@ -121,13 +138,20 @@ extension StoreMember {
 
   // MARK: - Sending
 
-  private mutating func send(_ answer: RangeResult, to origin: RequestOrigin) {
+  private mutating func send(_ answer: RangeResult, for read: WaitingRead) {
     var answer = answer
+    let origin = read.origin
+    if case .rangeStream = read.query {
+      answer.moveHeaderToEnd()
+      return ranges.sending.append(
+        OpenRanges.Sending(origin: origin, answer: answer, isStream: true))
+    }
     guard answer.byteCount <= configuration.limits.readBytesPerTurn / 4 else {
       var beginning = ReplyBatch()
       beginning.items = [.longAnswer(origin, byteCount: answer.byteCount)]
       effects.append(.reply(beginning))
-      return ranges.sending.append(OpenRanges.Sending(origin: origin, answer: answer))
+      return ranges.sending.append(
+        OpenRanges.Sending(origin: origin, answer: answer, isStream: false))
     }
     let start = reply.buffer.count
     answer.write(into: &reply.buffer)
@@ -142,7 +166,13 @@ extension StoreMember {
       guard var next = ranges.sending.popFirst() else { return }
       var part = ReplyBatch()
       next.answer.write(bytesMax: partBytes, into: &part.buffer)
-      part.items = [.part(next.origin, bytes: 0..<part.buffer.count)]
+      if next.isStream {
+        let response = part.buffer.take()
+        part.buffer.write(bytes: response, field: 1)
+        part.items = [.message(next.origin, bytes: 0..<part.buffer.count)]
+      } else {
+        part.items = [.part(next.origin, bytes: 0..<part.buffer.count)]
+      }
       if next.answer.isWritten {
         part.items.append(.end(next.origin, .ok))
       } else {
@@ -156,15 +186,15 @@ extension StoreMember {
     if isCongested {
       ranges.congested[origin] = takeAnswer(for: origin)
     } else if let answer = takeAnswer(for: origin) {
-      ranges.sending.append(OpenRanges.Sending(origin: origin, answer: answer))
+      ranges.sending.append(answer)
     }
   }
 
-  private mutating func takeAnswer(for origin: RequestOrigin) -> RangeResult? {
+  private mutating func takeAnswer(for origin: RequestOrigin) -> OpenRanges.Sending? {
     var found = ranges.congested.removeValue(forKey: origin)
     for _ in 0..<ranges.sending.count {
       guard let next = ranges.sending.popFirst() else { break }
-      if next.origin == origin { found = next.answer } else { ranges.sending.append(next) }
+      if next.origin == origin { found = next } else { ranges.sending.append(next) }
     }
     return found
   }

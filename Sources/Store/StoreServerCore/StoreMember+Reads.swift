@@ -26,6 +26,10 @@ extension StoreMember {
         answerRange(read, RangeRequest(key: key))
       } else if case .range(let request) = read.query {
         answerRange(read, request)
+      } else if case .rangeStream(let request) = read.query {
+        answerRange(read, request)
+      } else if case .lockQueue = read.query {
+        checkLockQueue(for: read.origin)
       } else if case .backup = read.query {
         beginBackup(for: read)
       } else {
@@ -40,7 +44,8 @@ extension StoreMember {
     let header = self.header
     do throws(KVError) {
       switch read.query {
-      case .key, .range, .backup: preconditionFailure("these are answered elsewhere")
+      case .key, .range, .rangeStream, .backup, .lockQueue:
+        preconditionFailure("these are answered elsewhere")
       case .transaction(let request):
         counters.readOnlyTransactions += 1
         try keySpace.readOnlyTransaction(
@@ -65,7 +70,15 @@ extension StoreMember {
       case .hash:
         let reading = try keySpace.beginHash(identity: read.identity)
         return hashes.append(OpenHash(origin: read.origin, reading: reading))
+      case .auth(let query):
+        try keySpace.answer(query, identity: read.identity, header: header, into: &reply.buffer)
+      case .authenticate(let request): return try beginAuthentication(request, for: read.origin)
+      case .password(let job): return try beginHashing(job, for: read)
+      case .downgrade(let request):
+        try keySpace.authorize(.administrator, read.identity)
+        return reply.items.append(.end(read.origin, request.refusal))
       case .status:
+        if keySpace.isAuthEnabled { try keySpace.authorize(.authenticated, read.identity) }
         statusResponse(header).encode(into: &reply.buffer)
       case .defragment:
         try keySpace.beginDefragmentation(identity: read.identity)
@@ -106,6 +119,22 @@ extension StoreMember {
       "memberID:\($0.memberID) alarm:\($0.alarm.name) "
     }
     return response
+  }
+}
+
+extension DowngradeRequest {
+  /// Why the request fails. No downgrade is ever possible, so none is ever in progress.
+  fileprivate var refusal: EtcdStatus {
+    if action == .cancel { return .noDowngradeInProgress }
+    let parts = version.split(byte: ".", omittingEmptySubsequences: false)
+    guard (2...3).contains(parts.count), parts.prefix(2).allSatisfy({ UInt32($0) != nil }) else {
+      return .wrongDowngradeVersionFormat
+    }
+    return EtcdStatus(
+      code: 3,
+      text: EtcdStatus.invalidDowngradeVersion.text
+        + ": Keelson cannot convert its data to an older format; restore a backup instead, see "
+        + "'keelson help upgrades'")
   }
 }
 

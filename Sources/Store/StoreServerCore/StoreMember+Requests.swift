@@ -16,6 +16,7 @@ extension StoreMember {
       streams.keepAlives[origin] = nil
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
+      if !lockCalls.isEmpty { abandonLockCall(origin) }
       if ranges.count > 0 { abandonRange(of: origin) }
       abandonHash(of: origin)
       backups.removeAll { $0.origin == origin }
@@ -52,25 +53,7 @@ extension StoreMember {
       return
     }
     do throws(KVError) {
-      switch method {
-      case .range, .transaction, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash,
-        .hashKV, .certificateRolesGet, .snapshot, .defragment:
-        try takeRead(origin, method, identity, body)
-      case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm,
-        .certificateRolesApply, .importApply:
-        try takeWrite(origin, method, identity, body)
-      case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
-        try takeMemberChange(origin, method, identity, body)
-      case .moveLeader: try takeMoveLeader(origin, identity, body)
-      case .watch:
-        if catchUp.isOver {
-          try takeWatch(origin, identity, body)
-        } else {
-          catchUp.watches.append(
-            CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
-        }
-      case .leaseKeepAlive: try takeKeepAlive(origin, identity, body)
-      }
+      try dispatch(origin, method, identity, body)
     } catch {
       refuse(origin, method, error.status)
     }
@@ -82,51 +65,108 @@ extension StoreMember {
     reply.items.append(.end(origin, status))
   }
 
-  private mutating func takeRead(
+  private mutating func dispatch(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     switch method {
-    case .range:
+    case .range, .rangeStream:
       let request = try RequestCheck.range(body)
       counters.ranges += 1
-      queue(WaitingRead.Query(request), origin, identity, isSerializable: request.serializable)
-    case .transaction:
-      let request = try RequestCheck.transaction(
-        body, operationsMax: configuration.limits.transactionOperationsMax)
-      try keySpace.checkScans(of: request)
-      guard request.isReadOnly else {
-        if request.mayPut { return try proposePut(.transaction, body, identity, for: origin) }
-        return propose(.transaction, body, identity, for: .unary(origin))
-      }
-      queue(.transaction(request), origin, identity, isSerializable: request.isSerializable)
-    case .leaseTimeToLive:
-      queue(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
-    case .leaseLeases:
-      queue(.leases, origin, identity)
+      let query = method == .range ? WaitingRead.Query(request) : .rangeStream(request)
+      queue(query, origin, identity, isSerializable: request.serializable)
+    case .put:
+      _ = try RequestCheck.put(body)
+      try proposePut(.put, body, identity, for: .unary(origin))
+    case .deleteRange:
+      _ = try RequestCheck.deleteRange(body)
+      propose(.deleteRange, body, identity, for: .unary(origin))
+    case .transaction: try takeTransaction(origin, identity, body)
+    case .compact:
+      _ = try RequestCheck.decode(body, as: CompactionRequest.self)
+      propose(.compact, body, identity, for: .unary(origin))
+    case .watch:
+      guard !catchUp.isOver else { return try takeWatch(origin, identity, body) }
+      catchUp.watches.append(CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
+    case .leaseGrant:
+      let request = try RequestCheck.leaseGrant(
+        body, ttlMin: configuration.limits.leaseSecondsMin, chosenID: unusedLeaseID())
+      try proposePut(.leaseGrant, request.encoded, identity, for: .unary(origin))
+    case .leaseRevoke:
+      _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
+      propose(.leaseRevoke, body, identity, for: .unary(origin))
+    case .leaseKeepAlive: try takeKeepAlive(origin, identity, body)
+    case .leaseTimeToLive: queue(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
+    case .leaseLeases: queue(.leases, origin, identity)
     case .memberList:
       let request: MemberListRequest = try RequestCheck.decode(body)
       queue(.members, origin, identity, isSerializable: !request.linearizable)
-    case .certificateRolesGet:
-      queue(.certificateRoles, origin, identity)
-    case .status:
-      queue(.status, origin, identity, isSerializable: true)
-    case .hash:
-      queue(.hash, origin, identity, isSerializable: true)
+    case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
+      try takeMemberChange(origin, method, identity, body)
+    case .moveLeader: try takeMoveLeader(origin, identity, body)
+    case .alarm:
+      let request = try RequestCheck.decode(body, as: AlarmRequest.self)
+      guard request.action != .get else { return queue(.alarms(request), origin, identity) }
+      propose(.alarm, body, identity, for: .unary(origin))
+    case .status: queue(.status, origin, identity, isSerializable: true)
+    case .hash: queue(.hash, origin, identity, isSerializable: true)
     case .hashKV:
       queue(.hashKV(try RequestCheck.decode(body)), origin, identity, isSerializable: true)
-    case .snapshot:
-      queue(.backup, origin, identity, isSerializable: true)
-    case .defragment:
-      queue(.defragment, origin, identity, isSerializable: true)
-    case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm, .watch,
-      .leaseKeepAlive, .certificateRolesApply, .importApply, .memberAdd, .memberRemove,
-      .memberUpdate,
-      .memberPromote, .moveLeader:
-      preconditionFailure("not a read")
+    case .snapshot: queue(.backup, origin, identity, isSerializable: true)
+    case .defragment: queue(.defragment, origin, identity, isSerializable: true)
+    case .downgrade: queue(.downgrade(try RequestCheck.decode(body)), origin, identity)
+    case .certificateRolesGet: queue(.certificateRoles, origin, identity)
+    case .certificateRolesApply:
+      let request = try RequestCheck.decode(body, as: CertificateRolesApplyRequest.self)
+      try RequestCheck.certificateRoles(request.document)
+      propose(.certificateRoles, request.document, identity, for: .unary(origin))
+    case .importApply:
+      try keySpace.authorize(.administrator, identity)
+      guard isUnderstood(.importing) else { return end(.unary(origin), .notCapable) }
+      try proposePut(.importing, body, identity, for: .unary(origin))
+    case .authEnable: takeAuthChange(.enable, body, identity, for: origin)
+    case .authDisable: takeAuthChange(.disable, body, identity, for: origin)
+    case .authStatus: queue(.auth(.status), origin, identity)
+    case .authenticate: queue(.authenticate(try RequestCheck.decode(body)), origin, identity)
+    case .userAdd, .userChangePassword: try takePasswordChange(origin, method, identity, body)
+    case .userGet:
+      let request: AuthUserGetRequest = try RequestCheck.decode(body)
+      queue(.auth(.user(Bytes(request.name))), origin, identity)
+    case .userList: queue(.auth(.users), origin, identity)
+    case .userDelete: takeAuthChange(.deleteUser, body, identity, for: origin)
+    case .userGrantRole: takeAuthChange(.grantRole, body, identity, for: origin)
+    case .userRevokeRole: takeAuthChange(.revokeRole, body, identity, for: origin)
+    case .roleAdd: takeAuthChange(.addRole, body, identity, for: origin)
+    case .roleGet:
+      let request: AuthRoleGetRequest = try RequestCheck.decode(body)
+      queue(.auth(.role(Bytes(request.role))), origin, identity)
+    case .roleList: queue(.auth(.roles), origin, identity)
+    case .roleDelete: takeAuthChange(.deleteRole, body, identity, for: origin)
+    case .roleGrantPermission: takeAuthChange(.grantPermission, body, identity, for: origin)
+    case .roleRevokePermission: takeAuthChange(.revokePermission, body, identity, for: origin)
+    case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
+      try takeLockCall(origin, method, identity, body)
     }
   }
 
-  private mutating func queue(
+  private mutating func takeTransaction(
+    _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
+  ) throws(KVError) {
+    let request = try RequestCheck.transaction(
+      body, operationsMax: configuration.limits.transactionOperationsMax)
+    try keySpace.checkScans(of: request)
+    if request.isReadOnly {
+      queue(.transaction(request), origin, identity, isSerializable: request.isSerializable)
+    } else if request.mayPut {
+      try proposePut(.transaction, body, identity, for: .unary(origin))
+    } else {
+      propose(.transaction, body, identity, for: .unary(origin))
+    }
+  }
+
+  /// Returns a random positive ID, which another lease is very unlikely to have.
+  mutating func unusedLeaseID() -> Int64 { Int64(bitPattern: random.next() >> 1 | 1) }
+
+  mutating func queue(
     _ query: WaitingRead.Query, _ origin: RequestOrigin, _ identity: ClientIdentity?,
     isSerializable: Bool = false
   ) {
@@ -138,50 +178,6 @@ extension StoreMember {
       reads.addReady(read)
     } else {
       catchUp.reads.append(read)
-    }
-  }
-
-  private mutating func takeWrite(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
-  ) throws(KVError) {
-    let client = PendingWrites.Client.unary(origin)
-    switch method {
-    case .put:
-      _ = try RequestCheck.put(body)
-      try proposePut(.put, body, identity, for: origin)
-    case .deleteRange:
-      _ = try RequestCheck.deleteRange(body)
-      propose(.deleteRange, body, identity, for: client)
-    case .compact:
-      _ = try RequestCheck.decode(body, as: CompactionRequest.self)
-      propose(.compact, body, identity, for: client)
-    case .leaseGrant:
-      let request = try RequestCheck.leaseGrant(
-        body, ttlMin: configuration.limits.leaseSecondsMin,
-        chosenID: Int64(bitPattern: random.next() >> 1 | 1))
-      try proposePut(.leaseGrant, request.encoded, identity, for: origin)
-    case .leaseRevoke:
-      _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
-      propose(.leaseRevoke, body, identity, for: client)
-    case .alarm:
-      let request = try RequestCheck.decode(body, as: AlarmRequest.self)
-      if request.action == .get {
-        queue(.alarms(request), origin, identity)
-      } else {
-        propose(.alarm, body, identity, for: client)
-      }
-    case .certificateRolesApply:
-      let request = try RequestCheck.decode(body, as: CertificateRolesApplyRequest.self)
-      try RequestCheck.certificateRoles(request.document)
-      propose(.certificateRoles, request.document, identity, for: client)
-    case .importApply:
-      try keySpace.authorize(.administrator, identity)
-      guard isUnderstood(.importing) else { return end(client, .notCapable) }
-      try proposePut(.importing, body, identity, for: origin)
-    case .range, .transaction, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases,
-      .memberList, .status, .hash, .hashKV, .certificateRolesGet, .snapshot, .defragment,
-      .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .moveLeader:
-      preconditionFailure("not a write")
     }
   }
 

@@ -6,7 +6,19 @@ extension StoreMember {
   mutating func takeWatch(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
-    let request: WatchRequest = try RequestCheck.decode(body)
+    take(try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
+  }
+
+  /// Opens a watch for a call of the Lock or Election service.
+  mutating func watch(
+    _ request: WatchCreateRequest, for origin: RequestOrigin, as identity: ClientIdentity?
+  ) {
+    take(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
+  }
+
+  private mutating func take(
+    _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
+  ) {
     let stream = streams.watchStream(of: origin)
     writeWatches { member, output in
       member.keySpace.watch(
@@ -58,7 +70,11 @@ extension StoreMember {
     counters.watchEvents += UInt64(output.eventCount)
     for item in output.items {
       guard let origin = streams.origin(ofWatchStream: item.stream) else { continue }
-      reply.items.append(.message(origin, bytes: item.bytes))
+      if !lockCalls.isEmpty, lockCalls[origin] != nil {
+        lockWatchResponded(copyOfReply(item.bytes), for: origin)
+      } else {
+        reply.items.append(.message(origin, bytes: item.bytes))
+      }
     }
   }
 }

@@ -39,6 +39,7 @@ public struct StoreMember: ~Copyable, Core {
 
   var pending: PendingWrites
   var gathered = GatheredWrites()
+  var heldWrites: [HeldWrite] = []
   var forwards: ForwardLedger
   /// The term that others' gathered writes are meant for.
   var foreignTerm = Term.zero
@@ -55,6 +56,8 @@ public struct StoreMember: ~Copyable, Core {
   var leaseClock = LeaseClock()
   var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
+  /// Looked up only: the order reaches no effect.
+  var lockCalls: [RequestOrigin: LockCall] = [:]
   var membership: Membership
   var introduction: Introduction
   var promises: Promises
@@ -76,6 +79,8 @@ public struct StoreMember: ~Copyable, Core {
   var counters = MemberCounters()
   /// Watchers have more to hear than the last turn had room for.
   var isWatchBacklogged = false
+  /// A read or write was queued after this turn had dispatched its requests.
+  private var hasLateRequests = false
   var own = OwnProposals()
   var catchUp: CatchUp
   /// What the shell was last told to mark.
@@ -146,7 +151,7 @@ public struct StoreMember: ~Copyable, Core {
       && (applied.index < raft.commitIndex || keySpace.isApplying
         || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
         || isWatchBacklogged || isCompactionDue || hasBackupToSend
-        || !hashCheck.computations.isEmpty)
+        || !hashCheck.computations.isEmpty || hasLateRequests)
   }
 
   /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
@@ -172,6 +177,7 @@ public struct StoreMember: ~Copyable, Core {
     isExpiryDue = true
     expireBackups()
     returnRefused()
+    releaseHeldWrites()
     tickCatchUp()
     maintain()
     tickSnapshot()
@@ -197,7 +203,9 @@ public struct StoreMember: ~Copyable, Core {
     beginReads()
     flushLog()
     // In the middle of a long deletion only Raft goes on, so that a leader keeps its office.
+    let queued = (pending.nextNumber, reads.addedCount)
     if !keySpace.isApplying { serveState() }
+    hasLateRequests = queued != (pending.nextNumber, reads.addedCount)
     if !reply.isEmpty {
       effects.append(.reply(reply))
       reply = reply.successor

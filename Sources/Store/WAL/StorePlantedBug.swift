@@ -18,4 +18,6 @@ public enum StorePlantedBug: String, PlantableBug {
   case readBeforeApplied = "read-before-applied"
   /// Writes without an answer go to a new leader, although the old one may have replicated them.
   case writeProposedAgain = "write-proposed-again"
+  /// A waiter gets a lock when its predecessor leaves, although an older contender holds it.
+  case lockGrantedEarly = "lock-granted-early"
 }

@@ -20,17 +20,18 @@ extension StoreMember {
   /// Proposes a write that needs space. As in etcd, a write over the quota never reaches the log,
   /// and the alarm is active by the time that the client gets the error.
   mutating func proposePut(
-    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
+    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?,
+    for client: PendingWrites.Client
   ) throws(KVError) {
     guard !isOverQuota || mayUseReserve(identity) else {
       guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
       return propose(
-        .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(origin))
+        .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(client))
     }
     if let identity, let status = try chargeNode(identity, for: kind, body) {
-      return end(.unary(origin), status)
+      return end(client, status)
     }
-    propose(kind, body, identity, for: .unary(origin))
+    propose(kind, body, identity, for: client)
   }
 
   /// Raises the alarm at the quota and clears it below 95 % of the quota. Called by the leader.

@@ -1,0 +1,162 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import StoreServerCore
+
+/// Users and locks under faults: no two clients hold a lock at the same time, and a permission stays
+/// revoked at every member, whichever leads.
+final class AccessScenario {
+  let calls: ScriptedCalls
+  private unowned let world: World
+  /// The keys whose permission was revoked, with every outcome known.
+  private var revokedKeys: [Bytes] = []
+  private var keyCount = 0
+  private var leaseCount: Int64 = 0
+  /// The last client that was granted the lock, and until when it may rely on that.
+  private var holder: (lease: Int64, until: Instant)?
+
+  private static let root = user("root")
+  private static let app = user("app")
+  private static let queue = "lock"
+
+  private static func user(_ name: Bytes) -> ClientIdentity {
+    ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1 << 40))
+  }
+
+  init(in world: World) {
+    self.world = world
+    calls = ScriptedCalls(in: world)
+  }
+
+  func run() {
+    world.startStore()
+    setUp(step: 0)
+    world.queue.plan(.heal, after: world.plan.faultTime)
+    world.runUntil(Instant(nanoseconds: 0) + world.plan.faultTime + world.plan.healingTime) {
+      false
+    }
+    let before = world.counters
+    let isLive = world.runUntil(world.queue.now + .seconds(60)) { [world] in
+      world.counters.lockGrants > before.lockGrants && world.counters.denials > before.denials
+    }
+    guard world.violations.isEmpty else { return }
+    if !isLive { world.violations.append("no lock is granted, or nothing revoked, without faults") }
+    world.checkRetention()
+  }
+
+  private func setUp(step: Int) {
+    let noPassword = AuthUserAddOptions(noPassword: true)
+    let locks = AuthPermission(permType: .readwrite, key: "lock/", rangeEnd: "lock0")
+    let steps: [(Method, any ProtobufMessage)] = [
+      (.userAdd, AuthUserAddRequest(name: "root", options: noPassword)),
+      (.userGrantRole, AuthUserGrantRoleRequest(user: "root", role: "root")),
+      (.userAdd, AuthUserAddRequest(name: "app", options: noPassword)),
+      (.roleAdd, AuthRoleAddRequest(name: "app")),
+      (.userGrantRole, AuthUserGrantRoleRequest(user: "app", role: "app")),
+      (.roleGrantPermission, AuthRoleGrantPermissionRequest(name: "app", perm: locks)),
+      (.authEnable, AuthEnableRequest()),
+    ]
+    guard step < steps.count else {
+      grantAndRevoke()
+      for _ in 0..<2 { probe() }
+      for _ in 0..<4 { contend() }
+      return
+    }
+    calls.call(steps[step].0, steps[step].1, as: Self.root) { [unowned self] status in
+      let isDone = [.ok, .userExists, .roleExists].contains(status)
+      calls.pause(upTo: 20) { [unowned self] in setUp(step: isDone ? step + 1 : step) }
+    }
+  }
+
+  // MARK: - Permissions
+
+  /// Each round has its own key, since a grant with an unknown outcome may be applied at any time.
+  private func grantAndRevoke() {
+    keyCount += 1
+    let key = Bytes("key\(keyCount)")
+    let grant = AuthRoleGrantPermissionRequest(
+      name: "app", perm: AuthPermission(permType: .readwrite, key: key))
+    calls.call(.roleGrantPermission, grant, as: Self.root) { [unowned self] status in
+      calls.pause(upTo: 300) { [unowned self] in status == .ok ? use(key) : grantAndRevoke() }
+    }
+  }
+
+  private func use(_ key: Bytes) {
+    calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
+      if status != .ok, status.code != 14 {
+        world.violations.append("a put of \(key), which is permitted, ends with \(status)")
+      }
+      revoke(key)
+    }
+  }
+
+  private func revoke(_ key: Bytes) {
+    let request = AuthRoleRevokePermissionRequest(role: "app", key: key)
+    calls.call(.roleRevokePermission, request, as: Self.root) { [unowned self] status in
+      guard status == .ok || status == .permissionNotGranted else {
+        return calls.pause(upTo: 50) { [unowned self] in revoke(key) }
+      }
+      revokedKeys.append(key)
+      grantAndRevoke()
+    }
+  }
+
+  /// Reads or writes a key after its revocation was acknowledged, as the user or as nobody.
+  private func probe() {
+    let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.below(4)).first
+    let identity = key == nil || world.random.chance(Ratio(1, in: 4)) ? nil : Self.app
+    let isWrite = world.random.chance(Ratio(1, in: 2))
+    let request: any ProtobufMessage =
+      isWrite ? PutRequest(key: key ?? "key") : RangeRequest(key: key ?? "key")
+    calls.call(isWrite ? .put : .range, request, as: identity) { [unowned self] status in
+      if status == .permissionDenied { world.counters.denials += 1 }
+      if status == .ok {
+        let who = identity == nil ? "a client without a token" : "a user without the permission"
+        world.violations.append("\(who) \(isWrite ? "writes" : "reads") \(key ?? "key")")
+      }
+      calls.pause(upTo: 100) { [unowned self] in probe() }
+    }
+  }
+
+  // MARK: - Locks
+
+  private func contend() {
+    leaseCount += 1
+    let request = LeaseGrantRequest(ttl: Int64(2 + world.random.below(4)), id: leaseCount)
+    let expiry = world.queue.now + .seconds(request.ttl)
+    calls.call(.leaseGrant, request, as: Self.app) { [unowned self] status in
+      guard status == .ok else { return contendLater() }
+      acquire(request.id, expiry: expiry)
+    }
+  }
+
+  private func contendLater() { calls.pause(upTo: 200) { [unowned self] in contend() } }
+
+  /// Half of the clients repeat a call that timed out with the same lease, mostly at another member.
+  private func acquire(_ lease: Int64, expiry: Instant) {
+    let method: Method = world.random.chance(Ratio(1, in: 2)) ? .lock : .campaign
+    let request = LockRequest(name: Bytes(Self.queue), lease: lease)
+    calls.call(method, request, as: Self.app) { [unowned self] status in
+      if status == .ok { return hold(lease, expiry: expiry) }
+      guard status.code == 14, world.random.chance(Ratio(1, in: 2)) else { return contendLater() }
+      acquire(lease, expiry: expiry)
+    }
+  }
+
+  /// A client may rely on the lock until it unlocks, or until its lease could have expired.
+  private func hold(_ lease: Int64, expiry: Instant) {
+    world.counters.lockGrants += 1
+    guard world.queue.now < expiry else { return contendLater() }
+    if let holder, world.queue.now < holder.until {
+      world.violations.append("the leases \(holder.lease) and \(lease) hold the lock at once")
+    }
+    holder = (lease, expiry)
+    if world.random.chance(Ratio(1, in: 10)) { return contendLater() }
+    calls.pause(upTo: 600) { [unowned self] in
+      if holder?.lease == lease { holder = nil }
+      let request = UnlockRequest(key: Bytes("\(Self.queue)/\(String(lease, radix: 16))"))
+      calls.call(.unlock, request, as: Self.app) { [unowned self] _ in contendLater() }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import StoreServerCore
+
+/// Timers and single calls to random members, for clients that are written as closures.
+final class ScriptedCalls {
+  private unowned let world: World
+  /// By number and by connection. Both are looked up only.
+  private var timers: [Int: () -> Void] = [:]
+  private var completions: [Int: (EtcdStatus) -> Void] = [:]
+  private var timerCount = 0
+
+  init(in world: World) {
+    self.world = world
+  }
+
+  /// Runs `work` after a random time below this bound.
+  func pause(upTo milliseconds: Int, then work: @escaping () -> Void) {
+    after(.milliseconds(1 + world.random.below(milliseconds)), work)
+  }
+
+  private func after(_ delay: Duration, _ work: @escaping () -> Void) {
+    timerCount += 1
+    timers[timerCount] = work
+    world.queue.plan(.script(timer: timerCount), after: delay)
+  }
+
+  /// Makes a call, and cancels it after a random timeout. Code 14 means that the outcome is unknown.
+  func call(
+    _ method: Method, _ request: some ProtobufMessage, as identity: ClientIdentity?,
+    then completion: @escaping (EtcdStatus) -> Void
+  ) {
+    let connection = world.openConnection(.script, to: world.random.below(world.hosts.count))
+    let origin = world.nextOrigin(on: connection)
+    completions[connection] = completion
+    world.sendItem(.request(origin, method, identity, body: request.encoded), on: connection)
+    after(.milliseconds(100 + world.random.below(1_500))) { [unowned self] in
+      guard let completion = completions.removeValue(forKey: connection) else { return }
+      world.sendItem(.closed(origin), on: connection)
+      completion(.timedOut)
+    }
+  }
+
+  func fire(_ timer: Int) { timers.removeValue(forKey: timer)?() }
+
+  func received(_ reply: World.Reply, on connection: Int) {
+    let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
+    completions.removeValue(forKey: connection)?(status)
+  }
+}

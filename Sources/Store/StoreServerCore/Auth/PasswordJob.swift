@@ -1,0 +1,17 @@
+public import Base
+public import KVStore
+
+/// Work on a password, which takes too long for the event loop.
+public struct PasswordJob: Sendable {
+  public enum Work: Sendable {
+    /// Compare the password with the hash, and respond to the Authenticate call with a token for
+    /// this auth revision. The hash is empty if the user does not exist.
+    case verify(user: Bytes, hash: Bytes, revision: UInt64)
+    /// Hash the password, and give the member `request(with:)`.
+    case hash(Method, ClientIdentity?, request: Bytes)
+  }
+
+  public let origin: RequestOrigin
+  public let password: Bytes
+  public let work: Work
+}

@@ -1,0 +1,131 @@
+public import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+
+/// A command that waits until it is known whether every member can read it.
+struct HeldWrite {
+  var command: Command
+  let until: Instant
+}
+
+/// The Auth service. Passwords are hashed and verified outside, and never enter the log.
+extension StoreMember {
+  /// The key that signs simple tokens; empty if the store has none yet.
+  public var tokenSecret: Bytes { keySpace.tokenSecret }
+
+  mutating func takeAuthChange(
+    _ kind: AuthChange.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
+  ) {
+    if kind == .enable, wouldLockOutComponents {
+      return reply.items.append(.end(origin, .componentsWithoutRoles))
+    }
+    let change = AuthChange(kind, request: body, secret: configuration.tokenSecretOffer)
+    propose(.auth, change.encoded, identity, for: .unary(origin))
+  }
+
+  /// Whether Keelson's controllers use this store without a certificate role.
+  private var wouldLockOutComponents: Bool {
+    guard !keySpace.isAuthEnabled, !keySpace.hasCertificateRoles else { return false }
+    return ["/election/", "/registry/"].allSatisfy {
+      keySpace.keysToRead(for: RangeRequest(prefix: $0)) > 0
+    }
+  }
+
+  /// Takes UserAdd or UserChangePassword. Both come again once the password is hashed.
+  mutating func takePasswordChange(
+    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+  ) throws(KVError) {
+    let password: String?
+    let withoutPassword: Bytes
+    if method == .userAdd {
+      var request: AuthUserAddRequest = try RequestCheck.decode(body)
+      let isHashed = request.password.isEmpty && !request.hashedPassword.isEmpty
+      password = isHashed || request.options?.noPassword == true ? nil : request.password
+      request.password = ""
+      withoutPassword = request.encoded
+    } else {
+      var request: AuthUserChangePasswordRequest = try RequestCheck.decode(body)
+      password = request.password.isEmpty ? nil : request.password
+      request.password = ""
+      withoutPassword = request.encoded
+    }
+    guard let password else {
+      let kind: AuthChange.Kind = method == .userAdd ? .addUser : .changePassword
+      return takeAuthChange(kind, withoutPassword, identity, for: origin)
+    }
+    let work = PasswordJob.Work.hash(method, identity, request: withoutPassword)
+    queue(
+      .password(PasswordJob(origin: origin, password: Bytes(password), work: work)), origin,
+      identity)
+  }
+
+  /// Has a password hashed if the caller may change users, so that nobody else causes that work.
+  mutating func beginHashing(_ job: PasswordJob, for read: WaitingRead) throws(KVError) {
+    try keySpace.authorize(.administrator, read.identity)
+    effects.append(.password(job))
+  }
+
+  /// Has a password verified against the current state.
+  mutating func beginAuthentication(
+    _ request: AuthenticateRequest, for origin: RequestOrigin
+  ) throws(KVError) {
+    let user = Bytes(request.name)
+    let hash = try keySpace.passwordHash(of: user)
+    guard !keySpace.tokenSecret.isEmpty else {
+      // A backup has no token secret, so the first call after a restore proposes one.
+      let offer = AuthChange(.offerSecret, request: Bytes(), secret: configuration.tokenSecretOffer)
+      return propose(.auth, offer.encoded, .store, for: .authenticate(origin, request))
+    }
+    let work = PasswordJob.Work.verify(user: user, hash: hash, revision: keySpace.authRevision)
+    effects.append(
+      .password(PasswordJob(origin: origin, password: Bytes(request.password), work: work)))
+  }
+
+  // MARK: - Members of older versions
+
+  /// Queues an `auth` command, or one with a user, in a form that every member can read.
+  mutating func admit(_ write: HeldWrite) {
+    var write = write
+    if write.command.identity?.user != nil, !keySpace.isAuthUsed {
+      // The entries that this member has not applied yet may enable authentication.
+      guard catchUp.isOver else { return heldWrites.append(write) }
+      write.command.identity = write.command.identity?.certificate
+    }
+    guard write.command.kind == .auth, !isUnderstood(.auth) else {
+      return gathered.add(write.command, at: now.instant)
+    }
+    // The members of a new cluster publish their formats within moments.
+    let isStarting = listedRoster.members.contains { record(of: NodeID($0.id)) == nil }
+    if isStarting || !catchUp.isOver, now.instant < write.until { return heldWrites.append(write) }
+    if let refused = pending.remove(write.command.request) { end(refused.client, .notCapable) }
+  }
+
+  mutating func releaseHeldWrites() {
+    guard !heldWrites.isEmpty else { return }
+    let writes = heldWrites
+    heldWrites = []
+    for write in writes where pending.contains(write.command.request) { admit(write) }
+  }
+}
+
+extension PasswordJob {
+  /// Returns the request of `Work.hash` with the hash in it; nil for other work.
+  public func request(with hash: Bytes) -> ClientEvent? {
+    guard case .hash(let method, let identity, let request) = work else { return nil }
+    // The last occurrence of a protobuf field counts.
+    let encoded = Base64.encode(hash)
+    let field =
+      method == .userAdd
+      ? AuthUserAddRequest(hashedPassword: encoded).encoded
+      : AuthUserChangePasswordRequest(hashedPassword: encoded).encoded
+    return .request(origin, method, identity, body: Bytes(joining: [request, field]))
+  }
+}
+
+extension EtcdStatus {
+  fileprivate static let componentsWithoutRoles = EtcdStatus(
+    code: 9,
+    text: "auth: Keelson's controllers use this store without certificate roles and would lose "
+      + "access; apply certificate roles first, see 'keelson help users'")
+}

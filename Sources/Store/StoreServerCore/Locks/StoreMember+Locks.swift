@@ -1,0 +1,194 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import WAL
+
+/// The Lock and Election services. They use ordinary transactions, reads and watches with the
+/// caller's identity, so permissions apply and members of older versions need no new command.
+extension StoreMember {
+  mutating func takeLockCall(
+    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+  ) throws(KVError) {
+    var call = LockCall(method: method, identity: identity)
+    var write: TxnRequest?
+    if method == .lock || method == .campaign {
+      // A LockRequest is a CampaignRequest without the value.
+      let request: CampaignRequest = try RequestCheck.decode(body)
+      (call.queue, call.lease) = (LockQueue(name: Bytes(request.name.array)), request.lease)
+      if method == .campaign { call.value = Bytes(request.value.array) }
+    } else if method == .unlock {
+      let request: UnlockRequest = try RequestCheck.decode(body)
+      write = LockQueue.deleting(request.key, created: nil)
+    } else if method == .proclaim || method == .resign {
+      // A ResignRequest is a ProclaimRequest without the value.
+      let request: ProclaimRequest = try RequestCheck.decode(body)
+      guard let leader = request.leader else {
+        return reply.items.append(.end(origin, .leaderKeyMissing))
+      }
+      write =
+        method == .proclaim
+        ? LockQueue.proclaiming(request.value, as: leader)
+        : LockQueue.deleting(leader.key, created: leader.rev)
+    } else {
+      let request: LeaderRequest = try RequestCheck.decode(body)
+      call.queue = LockQueue(name: Bytes(request.name.array))
+    }
+    lockCalls[origin] = call
+    continueLockCall(origin) { (member, call) throws(KVError) in
+      if let write { return try member.propose(write, in: .writing, for: origin) }
+      guard method == .lock || method == .campaign else {
+        return member.queue(.lockQueue, origin, identity)
+      }
+      try call.lease == 0 ? member.grantLease(for: origin) : member.join(call, for: origin)
+    }
+  }
+
+  /// Runs a step of a call that is still open, and ends the call if the step fails.
+  mutating func continueLockCall(
+    _ origin: RequestOrigin, _ step: (inout StoreMember, LockCall) throws(KVError) -> Void
+  ) {
+    guard let call = lockCalls[origin] else { return }
+    do throws(KVError) {
+      try step(&self, call)
+    } catch {
+      failLockCall(origin, error.status)
+    }
+  }
+
+  // MARK: - Writes
+
+  private mutating func grantLease(for origin: RequestOrigin) throws(KVError) {
+    let request = LeaseGrantRequest(ttl: LockCall.leaseSeconds, id: unusedLeaseID())
+    lockCalls[origin]?.lease = request.id
+    lockCalls[origin]?.phase = .granting
+    try proposePut(.leaseGrant, request.encoded, lockCalls[origin]?.identity, for: .lock(origin))
+  }
+
+  private mutating func join(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
+    try propose(call.queue.joining(lease: call.lease, value: call.value), in: .joining, for: origin)
+  }
+
+  private mutating func propose(
+    _ request: TxnRequest, in phase: LockCall.Phase, for origin: RequestOrigin
+  ) throws(KVError) {
+    let (body, identity) = (request.encoded, lockCalls[origin]?.identity)
+    _ = try RequestCheck.transaction(body, operationsMax: .max)
+    guard body.count <= configuration.limits.requestBytesMax else {
+      return failLockCall(origin, .requestTooLarge)
+    }
+    lockCalls[origin]?.phase = phase
+    guard request.mayPut else { return propose(.transaction, body, identity, for: .lock(origin)) }
+    try proposePut(.transaction, body, identity, for: .lock(origin))
+  }
+
+  /// Continues a call whose write was applied.
+  mutating func lockWriteApplied(_ response: Bytes, for origin: RequestOrigin) {
+    continueLockCall(origin) { (member, call) throws(KVError) in
+      guard call.phase != .granting else {
+        member.lockCalls[origin]?.ownsLease = true
+        return try call.isAbandoned ? member.leave(origin) : member.join(call, for: origin)
+      }
+      let result: TxnResponse = try RequestCheck.decode(response)
+      guard call.phase == .joining else {
+        guard result.succeeded || call.method != .proclaim else {
+          return member.failLockCall(origin, .notElectionLeader)
+        }
+        // The responses of Unlock, Proclaim and Resign have only a header.
+        return member.finishLockCall(origin, with: UnlockResponse(header: result.header))
+      }
+      var created = result.header?.revision
+      if case .range(let existing)? = result.responses.first?.response {
+        created = existing.kvs.first?.createRevision
+      }
+      member.lockCalls[origin]?.created = created
+      if call.isAbandoned { return member.leave(origin) }
+      member.lockCalls[origin]?.phase = .checking
+      // The applied state includes this call's own write, so it is current enough.
+      member.queue(.lockQueue, origin, call.identity, isSerializable: true)
+    }
+  }
+
+  // MARK: - Waiting
+
+  /// Reads the queue for a call whose read has come to its turn.
+  mutating func checkLockQueue(for origin: RequestOrigin) {
+    continueLockCall(origin) { (member, call) throws(KVError) in
+      guard let created = call.created else { return try member.readLeader(call, for: origin) }
+      guard try member.read(RangeRequest(key: call.key), for: call)?.createRevision == created
+      else {
+        return member.failLockCall(
+          origin, call.method == .lock ? .sessionExpired : .notElectionLeader)
+      }
+      if let predecessor = try member.read(call.queue.predecessor(of: created), for: call) {
+        member.lockCalls[origin]?.phase = .waiting
+        let watch = WatchCreateRequest(key: predecessor.key, filters: [.noput])
+        return member.watch(watch, for: origin, as: call.identity)
+      }
+      let header = member.header
+      guard call.method == .campaign else {
+        return member.finishLockCall(origin, with: LockResponse(header: header, key: call.key))
+      }
+      let leader = LeaderKey(name: call.queue.name, key: call.key, rev: created, lease: call.lease)
+      member.finishLockCall(origin, with: CampaignResponse(header: header, leader: leader))
+    }
+  }
+
+  /// Returns the first key of a range in the applied state.
+  func read(_ request: RangeRequest, for call: LockCall) throws(KVError) -> KeyValue? {
+    var buffer = ByteBuffer()
+    try keySpace.range(request, identity: call.identity, header: header, into: &buffer)
+    return try RequestCheck.decode(buffer.take(), as: RangeResponse.self).kvs.first
+  }
+
+  /// Continues a call whose watch has a response.
+  mutating func lockWatchResponded(_ bytes: Bytes, for origin: RequestOrigin) {
+    continueLockCall(origin) { (member, call) throws(KVError) in
+      let response: WatchResponse = try RequestCheck.decode(bytes)
+      guard response.canceled || !response.events.isEmpty else { return }
+      guard call.phase == .waiting else { return try member.observe(response, for: origin) }
+      member.closeWatches(origin)
+      member.lockCalls[origin]?.phase = .checking
+      if member.configuration.wal.plantedBug.is(.lockGrantedEarly) {
+        let response = LockResponse(header: member.header, key: call.key)
+        return member.finishLockCall(origin, with: response)
+      }
+      // Linearizable, because this member may not have applied the end of the caller's lease.
+      member.queue(.lockQueue, origin, call.identity)
+    }
+  }
+
+  // MARK: - The end of a call
+
+  mutating func finishLockCall(_ origin: RequestOrigin, with response: some ProtobufMessage) {
+    lockCalls[origin] = nil
+    let start = reply.buffer.count
+    response.encode(into: &reply.buffer)
+    reply.items.append(.answer(origin, bytes: start..<reply.buffer.count))
+  }
+
+  mutating func failLockCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
+    guard lockCalls[origin] != nil else { return }
+    reply.items.append(.end(origin, status.ofLockService))
+    leave(origin)
+  }
+
+  /// The client is gone. What a pending write creates is removed once it is applied.
+  mutating func abandonLockCall(_ origin: RequestOrigin) {
+    guard let call = lockCalls[origin] else { return }
+    guard call.phase == .granting || call.phase == .joining else { return leave(origin) }
+    lockCalls[origin]?.isAbandoned = true
+  }
+
+  /// Ends a call without the lock, and removes its key so that it does not block others.
+  private mutating func leave(_ origin: RequestOrigin) {
+    guard let call = lockCalls.removeValue(forKey: origin) else { return }
+    closeWatches(origin)
+    if call.ownsLease {
+      propose(.leaseRevoke, LeaseRevokeRequest(id: call.lease).encoded, call.identity, for: .own)
+    } else if let created = call.created {
+      let request = call.queue.leaving(call.key, created: created)
+      propose(.transaction, request.encoded, call.identity, for: .own)
+    }
+  }
+}

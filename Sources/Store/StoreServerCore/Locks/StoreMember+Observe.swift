@@ -1,0 +1,53 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+
+/// The calls that ask who leads an election: Leader and Observe.
+extension StoreMember {
+  mutating func readLeader(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
+    let leader = try read(call.queue.leader(), for: call)
+    guard call.method == .observe else {
+      guard let leader else { return failLockCall(origin, .noElectionLeader) }
+      return finishLockCall(origin, with: LeaderResponse(header: header, kv: leader))
+    }
+    announce(leader, at: keySpace.revision, to: origin)
+    watch(WatchCreateRequest(prefix: call.queue.prefix), for: origin, as: call.identity)
+  }
+
+  /// Sends every new leader and every new value of the leader, in order.
+  mutating func observe(_ response: WatchResponse, for origin: RequestOrigin) throws(KVError) {
+    guard let call = lockCalls[origin], case .observing(var leader, let handled) = call.phase else {
+      return
+    }
+    guard !response.canceled else {
+      // Fails with the cause if the client has lost its permission.
+      _ = try read(call.queue.leader(), for: call)
+      return failLockCall(origin, .compacted)
+    }
+    var skipped = handled
+    for event in response.events {
+      guard let pair = event.kv, pair.modRevision > skipped else { continue }
+      guard leader == nil || leader == pair.key else { continue }
+      var next: KeyValue? = pair
+      if event.type == .delete {
+        skipped = max(pair.modRevision, keySpace.compactRevision)
+        next = try read(call.queue.leader(at: skipped), for: call)
+      }
+      leader = next?.key
+      announce(next, at: max(skipped, pair.modRevision), to: origin)
+    }
+  }
+
+  private mutating func announce(_ leader: KeyValue?, at revision: Int64, to origin: RequestOrigin)
+  {
+    lockCalls[origin]?.phase = .observing(
+      leader: leader.map { Bytes($0.key.array) }, revision: revision)
+    guard let leader else { return }
+    var header = header
+    header.revision = revision
+    let start = reply.buffer.count
+    LeaderResponse(header: header, kv: leader).encode(into: &reply.buffer)
+    reply.items.append(.message(origin, bytes: start..<reply.buffer.count))
+  }
+}

@@ -1,0 +1,153 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import Testing
+
+@testable import StoreServerCore
+
+@Suite struct `Users on three members` {
+  private let root = ClientIdentity.token("root")
+  private let app = ClientIdentity.token("app")
+
+  @Test func `are not added while a member has an older format`() throws {
+    let old = NodeID(0x1003)
+    let cluster = try TestCluster(3) { if $0.id == old { $0.format = 2 } }
+    _ = try cluster.awaitLeader()
+    cluster.pass(.seconds(1))
+    #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .notCapable)
+    try cluster.kill(old)
+    try cluster.node(old).configuration.format = Command.Kind.newestFormat
+    try cluster.start(old)
+    cluster.pass(.seconds(5))
+    #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
+  }
+
+  @Test func `can be added as soon as a new cluster starts`() throws {
+    let cluster = try TestCluster()
+    cluster.pass(until: { cluster.leader != nil }, "a leader", settling: 1)
+    #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
+  }
+
+  @Test func `leave no token in the log before they are first used`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    var sent = Bytes()
+    cluster.watchEffect = { _, effect in
+      if case .send(let frame, _) = effect { sent = Bytes(joining: [sent] + frame) }
+    }
+    let put = PutRequest(key: "the-key")
+    #expect(cluster.status(.put, put, at: leader, as: .token("the-user")) == .ok)
+    #expect(sent.text.contains("the-key") && !sent.text.contains("the-user"))
+  }
+
+  @Test func `put only the hash of a password into the log`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    cluster.pass(.seconds(1))
+    var sent = Bytes()
+    cluster.watchEffect = { _, effect in
+      if case .send(let frame, _) = effect { sent = Bytes(joining: [sent] + frame) }
+    }
+    let origin = cluster.send(leader, .userAdd, AuthUserAddRequest(name: "u", password: "hunter2"))
+    cluster.settle()
+    let job = try #require(cluster.passwordJobs.first)
+    #expect(job.password == "hunter2")
+    cluster.step(leader, .client(try #require(job.request(with: "$2a$hash"))))
+    cluster.settle()
+    #expect(cluster.answers[origin]?.end == .ok)
+    #expect(sent.text.contains(Base64.encode("$2a$hash")) && !sent.text.contains("hunter2"))
+  }
+
+  @Test func `hash no password for a client that may not change users`() throws {
+    let cluster = try TestCluster.withUsers()
+    let request = AuthUserAddRequest(name: "u", password: "p")
+    #expect(cluster.status(.userAdd, request, as: app) == .permissionDenied)
+    #expect(cluster.status(.userAdd, request) == .userNameEmpty)
+    #expect(cluster.passwordJobs.isEmpty)
+  }
+
+  @Test func `share one token secret, also after a restart`() throws {
+    let cluster = try TestCluster.withUsers()
+    try cluster.kill(cluster.ids[1])
+    try cluster.start(cluster.ids[1])
+    cluster.pass(.seconds(3))
+    #expect(
+      cluster.ids.map { cluster.nodes[$0]?.member?.tokenSecret }
+        == Array(repeating: Bytes("secret of \(cluster.ids[0])"), count: 3))
+  }
+
+  @Test func `lose an open watch with their permission`() throws {
+    let cluster = try TestCluster.withUsers()
+    let create = WatchRequest(requestUnion: .create(WatchCreateRequest(prefix: "app/")))
+    let watch = cluster.send(cluster.ids[2], .watch, create, as: app)
+    #expect(cluster.status(.put, PutRequest(key: "app/seen"), as: root) == .ok)
+    cluster.pass(.milliseconds(200))
+    #expect(cluster.status(.roleDelete, AuthRoleDeleteRequest(role: "app"), as: root) == .ok)
+    #expect(cluster.status(.put, PutRequest(key: "app/hidden"), as: root) == .ok)
+    cluster.pass(.milliseconds(200))
+    let responses: [WatchResponse] = try #require(cluster.answers[watch]).decoded()
+    #expect(responses.flatMap(\.events).map(\.kv?.key) == ["app/seen"])
+    #expect(
+      responses.last?.cancelReason
+        == "rpc error: code = PermissionDenied desc = etcdserver: permission denied")
+  }
+
+  @Test func `are not enabled while controllers without certificate roles use the store`() throws {
+    let cluster = try TestCluster.withUsers(enabling: false)
+    for key in ["/election/deployment/1", "/registry/namespaces/default"] {
+      #expect(cluster.status(.put, PutRequest(key: Bytes(key))) == .ok)
+    }
+    let refusal = try #require(cluster.status(.authEnable, AuthEnableRequest()))
+    #expect(refusal.code == 9 && refusal.text.contains("certificate roles"))
+  }
+
+  @Test func `do not stop automatic compaction`() throws {
+    let cluster = try TestCluster.withUsers {
+      $0.limits.autoCompaction = .periodic(retention: .seconds(1))
+    }
+    for _ in 0..<3 { #expect(cluster.status(.put, PutRequest(key: "app/k"), as: app) == .ok) }
+    cluster.pass(
+      until: { cluster.nodes[cluster.ids[0]]?.member?.compactRevision == 4 }, "compaction")
+  }
+}
+
+extension ClientIdentity {
+  static func token(_ name: Bytes) -> ClientIdentity {
+    ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1_000))
+  }
+}
+
+extension TestCluster {
+  /// Returns a cluster with the users root and app, who may read and write below `app/`.
+  static func withUsers(
+    enabling: Bool = true, _ change: (inout MemberConfiguration) -> Void = { _ in }
+  ) throws -> TestCluster {
+    let cluster = try TestCluster(3, change)
+    _ = try cluster.awaitLeader()
+    let permission = AuthPermission(permType: .readwrite, key: "app/", rangeEnd: "app0")
+    #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "app")) == .ok)
+    let grant = AuthRoleGrantPermissionRequest(name: "app", perm: permission)
+    #expect(cluster.status(.roleGrantPermission, grant) == .ok)
+    for name in ["root", "app"] {
+      let user = AuthUserAddRequest(name: name, options: AuthUserAddOptions(noPassword: true))
+      #expect(cluster.status(.userAdd, user) == .ok)
+      #expect(
+        cluster.status(.userGrantRole, AuthUserGrantRoleRequest(user: name, role: name)) == .ok)
+    }
+    if enabling { #expect(cluster.status(.authEnable, AuthEnableRequest()) == .ok) }
+    cluster.pass(.milliseconds(200))
+    return cluster
+  }
+
+  /// Makes a call and waits for its status.
+  func status(
+    _ method: Method, _ request: some ProtobufMessage, at id: NodeID? = nil,
+    as identity: ClientIdentity? = nil
+  ) -> EtcdStatus? {
+    let origin = send(id ?? ids[0], method, request, as: identity)
+    settle()
+    pass(until: { answers[origin]?.end != nil }, "a response to \(method)")
+    return answers[origin]?.end
+  }
+}
