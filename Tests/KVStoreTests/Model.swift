@@ -61,9 +61,8 @@ struct Model {
   /// What a watch of a range is told from `first` on, as events with their previous values.
   func events(_ start: Bytes, _ end: Bytes, from first: Int64) -> [Event] {
     var events: [Event] = []
-    for (position, change) in changes.enumerated()
-    where change.revision >= first && contains(start, end, change.key) {
-      let previous = changes[..<position].last { $0.key == change.key }?.value
+    for change in changes where change.revision >= first && contains(start, end, change.key) {
+      let previous = value(change.key, at: change.revision - 1)
       // What a compaction removed cannot be shown.
       let isKept = change.revision > compacted
       events.append(

@@ -80,7 +80,7 @@ import Testing
 
   // grpc-go's texts: status 12 and what it lacks.
   @Test(arguments: [
-    ("/etcdserverpb.KV/RangeStream", "unknown method RangeStream for service etcdserverpb.KV"),
+    ("/etcdserverpb.KV/Append", "unknown method Append for service etcdserverpb.KV"),
     ("/a.B/C", "unknown service a.B"),
     ("nonsense", "malformed method name: \"nonsense\""),
   ])

@@ -23,7 +23,7 @@ public struct CallTable: Sendable {
 
   /// Those of them that end only when somebody ends them, in the order in which they began.
   public var openStreams: [RequestOrigin] {
-    calls.keys.filter { calls[$0]?.method.isStream == true }
+    calls.keys.filter { calls[$0]?.method.isLongLived == true }
       .sorted { ($0.connection, $0.stream) < ($1.connection, $1.stream) }
   }
 

@@ -26,9 +26,10 @@ extension ClientPort {
       // Clients treat this error as final, so it is not sent during an ordinary election. It is
       // not sent right after a start either: etcd opens its port only once it has a leader.
       guard let figures = owner?.figures, !isCutOff || figures.isCatchingUp else { throw .noLeader }
-      if method.isStream { needLeader.insert(origin) }
+      if method.isLongLived { needLeader.insert(origin) }
     }
-    calls.opened(origin, method, identity: identity(of: peer, on: origin))
+    let identity = addingUser(of: metadata, to: identity(of: peer, on: origin))
+    calls.opened(origin, method, identity: identity)
     owner?.metrics.started(method)
   }
 
@@ -45,7 +46,7 @@ extension ClientPort {
   }
 
   private static func isForLearners(_ method: Method, _ message: Bytes) -> Bool {
-    guard method == .range else { return [.status, .memberList, .snapshot].contains(method) }
+    guard method == .range || method == .rangeStream else { return [.status, .memberList, .snapshot].contains(method) }
     return (try? RangeRequest(decoding: message).serializable) ?? false
   }
 
@@ -119,9 +120,10 @@ extension ClientPort {
   private func identity(of certificate: CertificateIdentity) -> ClientIdentity {
     if let known = identities[certificate] { return known }
     if identities.count >= Self.identitiesMax { identities.removeAll() }
-    let made = ClientIdentity(
+    var made = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
+    if namesUser(made) { made.user = .certificate }
     identities[certificate] = made
     return made
   }

@@ -63,9 +63,10 @@ extension ClientPort {
     if !isCoreInformed, server.isCongested(origin.id) { owner?.take(.congested(origin)) }
   }
 
-  private func deliver(answer: Bytes, to origin: RequestOrigin) {
+  func deliver(answer: Bytes, to origin: RequestOrigin) {
     guard origin.connection != ProbeDesk.connection else { return probed(origin, .ok) }
     guard let method = calls.ended(origin) else { return }
+    if !needLeader.isEmpty { needLeader.remove(origin) }
     owner?.metrics.ended(method, code: 0)
     guard let call = removeGatewayCall(origin) else {
       server?.sendAnswer(answer, on: origin.id)

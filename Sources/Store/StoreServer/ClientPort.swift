@@ -29,6 +29,10 @@ final class ClientPort: HTTPServerDelegate {
   var identities: [CertificateIdentity: ClientIdentity] = [:]
   /// The identity of the latest call. The next one usually comes on the same connection.
   var lastCaller: (connection: UInt64, identity: ClientIdentity)?
+  /// Whether `--client-cert-auth` makes a certificate's CN the name of a user.
+  let trustsCommonName: Bool
+  var tokens: Tokens
+  let passwords: PasswordWorkers
   var probes = ProbeDesk()
   var healthWatches = HealthWatches()
   var checksums = BackupChecksums()
@@ -49,10 +53,14 @@ final class ClientPort: HTTPServerDelegate {
   /// The first connection number of `pages`, which keeps the two servers' streams distinct.
   private static let firstPageConnection: UInt64 = 1 << 62
 
-  init(loop: EventLoop, configuration: StoreConfiguration, logger: Logger) {
+  init(loop: EventLoop, configuration: StoreConfiguration, logger: Logger) throws(Errno) {
     self.logger = logger
     self.loop = loop
     gateway = configuration.gateway
+    let auth = configuration.auth
+    trustsCommonName = auth.trustsCommonName
+    tokens = Tokens(key: auth.key, lifetime: auth.tokenLifetime)
+    passwords = try PasswordWorkers(cost: auth.bcryptCost, loop: loop)
     messageBytesMax = configuration.requestBytesMax + (512 << 10)
     var limits = HTTPServerLimits()
     limits.messageBytesMax = messageBytesMax

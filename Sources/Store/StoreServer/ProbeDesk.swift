@@ -29,7 +29,7 @@ struct ProbeDesk {
   /// Connections of clients count up from 1.
   static let connection = UInt64.max
   /// The server itself: it may read, and shows nobody what it read.
-  static let identity = ClientIdentity(commonName: "root", organizations: ["root"])
+  static let identity = ClientIdentity.store
 
   private var probes: [UInt32: Probe] = [:]
   /// By the stream of the read.

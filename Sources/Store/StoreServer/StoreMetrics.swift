@@ -162,7 +162,7 @@ final class StoreMetrics: Sendable {
 
   /// etcd's dashboards select calls by this label.
   private static func type(of method: Method) -> String {
-    method.isStream ? "bidi_stream" : method == .snapshot ? "server_stream" : "unary"
+    method.isStream ? "bidi_stream" : method.isServerStream ? "server_stream" : "unary"
   }
 
   private func gauge(
@@ -258,6 +258,9 @@ final class StoreMetrics: Sendable {
     }
     counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
       Double($0.watchEvents)
+    }
+    gauge("etcd_debugging_auth_revision", "The revision of users and roles.") {
+      Double($0.authRevision)
     }
     counter("etcd_debugging_lease_granted_total", "Leases granted.") {
       Double($0.operations.leasesGranted)

@@ -199,6 +199,7 @@ final class StoreServer: PeerTransportDelegate {
     case .send(let frame, let peer): send(frame, to: peer)
     case .mark(let mark): parts.mark.write(mark)
     case .reply(let batch): clients?.deliver(batch)
+    case .password(let job): clients?.begin(job)
     case .peers(let peers): talk(to: peers)
     case .wake(let due): loop.schedule(after: due - Machine.now()) { [host] in host.take(.resume) }
     case .report(let report): log(report)
@@ -451,6 +452,8 @@ final class StoreServer: PeerTransportDelegate {
   // MARK: - Figures
 
   var figures: MemberStats { host.core.figures }
+  var header: ResponseHeader { host.core.header }
+  var tokenSecret: Bytes { host.core.tokenSecret }
   var version: String { host.core.configuration.version }
 
   var metricsPage: String {

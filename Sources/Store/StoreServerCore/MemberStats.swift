@@ -55,4 +55,5 @@ public struct MemberStats: Sendable {
   public var readsRetried: UInt64
   public var watchEvents: UInt64
   public var slowWatchers: Int
+  public var authRevision: UInt64
 }

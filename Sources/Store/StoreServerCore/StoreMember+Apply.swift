@@ -1,5 +1,5 @@
 import Base
-import EtcdAPI
+public import EtcdAPI
 import KVStore
 import Protobuf
 import Raft
@@ -53,7 +53,8 @@ extension StoreMember {
     }
   }
 
-  var header: ResponseHeader {
+  /// The header of a response at the applied state.
+  public var header: ResponseHeader {
     ResponseHeader(
       clusterID: configuration.clusterID, memberID: configuration.id.value,
       revision: keySpace.revision, raftTerm: raft.term.value)

@@ -35,6 +35,7 @@ extension StoreMember {
       watchStreams: keySpace.watchStreamCount, watchers: keySpace.watcherCount,
       leases: keySpace.leaseCount, operations: keySpace.counters,
       readOnlyTransactions: counters.readOnlyTransactions, readsRetried: counters.readsRetried,
-      watchEvents: counters.watchEvents, slowWatchers: keySpace.slowWatcherCount)
+      watchEvents: counters.watchEvents, slowWatchers: keySpace.slowWatcherCount,
+      authRevision: keySpace.authRevision)
   }
 }

@@ -44,10 +44,11 @@ struct WatchPass {
     if record.isTombstone { encoded.write([0x08, 0x01]) }
     record.write(into: &encoded, field: 2)
     // A version that a compaction removed is not shown, whether or not it is still there.
-    if wantsPrevious, record.main > compacted, let previous = log.record(record.previous),
-      !previous.isTombstone
-    {
-      previous.write(into: &encoded, field: 3)
+    if wantsPrevious, record.main > compacted {
+      // As in etcd, it is the key at the revision before, even if one Txn changed the key twice.
+      var previous = log.record(record.previous)
+      while let same = previous, same.main == record.main { previous = log.record(same.previous) }
+      if let previous, !previous.isTombstone { previous.write(into: &encoded, field: 3) }
     }
     let range = start..<encoded.count
     if wantsPrevious { withPrevious[position] = range } else { plain[position] = range }

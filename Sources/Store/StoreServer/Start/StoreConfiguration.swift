@@ -38,6 +38,7 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let autoCompaction: AutoCompactionPolicy
   let integrity: IntegrityOptions
   let gateway: GatewayOptions
+  let auth: AuthOptions
   public let transactionOperationsMax: Int
   /// Of one request's encoding.
   public let requestBytesMax: Int
@@ -84,6 +85,7 @@ extension StoreConfiguration {
     declareMember(&flags)
     IntegrityOptions.declare(&flags)
     GatewayOptions.declare(&flags)
+    AuthOptions.declare(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
     TLSFiles.declare(&flags)
@@ -246,6 +248,7 @@ extension StoreConfiguration {
       isFromEnvironment: access.spelling("wal-dir") != "--wal-dir",
       acceptsLoss: integrity.discardedLogPosition == "wal")
     gateway = try GatewayOptions(values)
+    auth = try AuthOptions(values)
     transactionOperationsMax = try Self.positive("max-txn-ops", values)
     requestBytesMax = try Self.positive("max-request-bytes", values)
     guard requestBytesMax <= MemberLimits.requestBytesCeiling else {

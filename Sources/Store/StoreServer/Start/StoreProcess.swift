@@ -1,4 +1,5 @@
 import Base
+import Crypto
 import EventLoop
 import KVStore
 import Linux
@@ -65,7 +66,9 @@ public enum StoreProcess {
     let admitted = try admit(configuration, workers, logger, on: aside)
 
     // Ports first: whoever holds them may hold the data directory, too.
-    let clients = ClientPort(loop: loop, configuration: configuration, logger: logger)
+    let clients = try system("threads") { () throws(Errno) in
+      try ClientPort(loop: loop, configuration: configuration, logger: logger)
+    }
     let listeners = Listeners(configuration)
     defer { listeners.removeSocketFiles() }
     try listeners.open(for: clients, workers)
@@ -294,6 +297,7 @@ public enum StoreProcess {
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
     if !affiliation.roster.members.isEmpty { setup.roster = affiliation.roster }
     setup.encryption = try KeyFile.read(configuration.encryptionKeyFile)
+    setup.tokenSecretOffer = SecureRandom.bytes(32)
     setup.limits.learnersMax = configuration.learnersMax
     setup.limits.quotaBytes = configuration.quotaBytes ?? .max
     setup.limits.autoCompaction = configuration.autoCompaction

@@ -1,0 +1,109 @@
+import Base
+import Crypto
+import Linux
+
+/// How a member hashes passwords and issues tokens: `--auth-token` and its companions.
+struct AuthOptions: Equatable, Sendable {
+  /// The key for JWTs; nil for simple tokens.
+  private(set) var key: TokenKey?
+  /// How long a JWT is valid, or a simple token after its last use.
+  private(set) var tokenLifetime: Duration
+  let bcryptCost: Int
+  /// Whether a client certificate's CN names a user.
+  let trustsCommonName: Bool
+  /// The value of `--auth-token`, which stands for the key in comparisons.
+  private let tokenFlag: String
+
+  static func == (left: Self, right: Self) -> Bool {
+    (left.tokenFlag, left.tokenLifetime, left.bcryptCost, left.trustsCommonName)
+      == (right.tokenFlag, right.tokenLifetime, right.bcryptCost, right.trustsCommonName)
+  }
+
+  static func declare(_ flags: inout FlagSet) {
+    flags.declare(
+      "auth-token", .text, default: "simple",
+      help: "simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m")
+    flags.declare(
+      "auth-token-ttl", .integer, default: "300",
+      help: "seconds until an unused simple token expires")
+    flags.declare("bcrypt-cost", .integer, default: "10", help: "cost of password hashes, 4 to 31")
+  }
+
+  init(_ values: FlagValues) throws(ConfigurationError) {
+    tokenFlag = values.text("auth-token")
+    trustsCommonName = values.boolean("client-cert-auth")
+    bcryptCost = Int(clamping: values.integer("bcrypt-cost"))
+    guard Bcrypt.costs.contains(bcryptCost) else {
+      throw .unusable("--bcrypt-cost", reason: "expected a number from 4 to 31")
+    }
+    let seconds = values.integer("auth-token-ttl")
+    guard (0...1 << 32).contains(seconds) else {
+      throw .unusable("--auth-token-ttl", reason: "expected seconds from 1 to \(1 << 32)")
+    }
+    // As in etcd, 0 is the default.
+    tokenLifetime = .seconds(seconds == 0 ? 300 : seconds)
+    let parts = tokenFlag.split(byte: ",").map(String.init)
+    if parts == ["simple"] { return }
+    guard parts.first == "jwt" else { throw Self.invalid("expected simple or jwt,OPTIONS") }
+    try readJWT(parts.dropFirst())
+  }
+
+  private mutating func readJWT(_ parts: ArraySlice<String>) throws(ConfigurationError) {
+    var options: [String: String] = [:]
+    for part in parts {
+      let pair = part.split(byte: "=").map(String.init)
+      guard pair.count == 2, ["sign-method", "pub-key", "priv-key", "ttl"].contains(pair[0]),
+        options.updateValue(pair[1], forKey: pair[0]) == nil
+      else {
+        throw Self.invalid("\(part): expected sign-method, pub-key, priv-key or ttl, each once")
+      }
+    }
+    guard let algorithm = options["sign-method"].flatMap(SignatureAlgorithm.init) else {
+      throw Self.invalid(
+        "sign-method must be one of \(SignatureAlgorithm.names.joined(separator: ", "))")
+    }
+    guard let lifetime = Duration(goText: options["ttl"] ?? "5m"), lifetime >= .seconds(1) else {
+      throw Self.invalid("ttl must be a duration of 1s or more")
+    }
+    tokenLifetime = lifetime
+    key = try Self.readKey(algorithm, options)
+  }
+
+  private static func readKey(
+    _ algorithm: SignatureAlgorithm, _ options: [String: String]
+  ) throws(ConfigurationError) -> TokenKey {
+    let privateKey = try options["priv-key"].map(Self.read)
+    guard !algorithm.isSymmetric else {
+      guard let secret = privateKey?.content, !secret.isEmpty else {
+        throw Self.invalid("\(algorithm.name) needs priv-key, a file that is not empty")
+      }
+      return TokenKey(algorithm, secret: secret)
+    }
+    guard let publicKey = try options["pub-key"].map(Self.read) ?? privateKey else {
+      throw Self.invalid("\(algorithm.name) needs priv-key, or pub-key to only verify tokens")
+    }
+    do throws(CryptoError) {
+      return try TokenKey(
+        algorithm, publicKey: PublicKey(pem: publicKey.content, path: publicKey.path),
+        privateKey: privateKey.map { file throws(CryptoError) in
+          try PrivateKey(pem: file.content, path: file.path)
+        })
+    } catch {
+      throw Self.invalid("\(error)")
+    }
+  }
+
+  private static func read(_ path: String) throws(ConfigurationError) -> (
+    path: String, content: Bytes
+  ) {
+    do {
+      return (path, try Files.read(path))
+    } catch {
+      throw invalid("cannot read \(path): \(error)")
+    }
+  }
+
+  private static func invalid(_ reason: String) -> ConfigurationError {
+    .unusable("--auth-token", reason: reason)
+  }
+}

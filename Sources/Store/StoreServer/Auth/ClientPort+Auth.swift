@@ -1,0 +1,50 @@
+import Base
+import EtcdAPI
+import HTTP
+import KVStore
+import Linux
+import Protobuf
+import StoreServerCore
+
+/// Tokens and passwords, for gRPC and the JSON gateway alike.
+extension ClientPort {
+  private static let tokenField: Bytes = "token"
+  private static let authorizationField: Bytes = "authorization"
+
+  /// Returns the identity of a certificate with the user of the call's token, if it has one.
+  func addingUser(of metadata: HeaderFields, to certificate: ClientIdentity?) -> ClientIdentity? {
+    guard let token = metadata[Self.tokenField] ?? metadata[Self.authorizationField],
+      !token.isEmpty, let owner
+    else { return certificate }
+    var identity = certificate ?? ClientIdentity(commonName: Bytes(), organizations: [])
+    identity.user = tokens.user(of: token, secret: owner.tokenSecret, at: Machine.wallTime())
+    return identity
+  }
+
+  /// Whether a certificate's CN names a user. That of a node never does, so that the CA for nodes
+  /// cannot issue a certificate for the user root.
+  func namesUser(_ certificate: ClientIdentity) -> Bool {
+    trustsCommonName && !certificate.commonName.isEmpty
+      && certificate.organizations != [CertificateRoles.node]
+  }
+
+  func begin(_ job: PasswordJob) {
+    guard let owner else { return }
+    let (origin, issuer) = (job.origin, tokens.issuer(secret: owner.tokenSecret))
+    passwords.add(job, issuer: issuer) { [weak self] in
+      self?.calls.method(of: origin) != nil
+    } completion: { [weak self] outcome in
+      self?.finish(origin, with: outcome)
+    }
+  }
+
+  private func finish(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
+    guard let owner else { return }
+    switch outcome {
+    case .request(let event): owner.take(event)
+    case .refused(let status): refuse(origin, status)
+    case .token(let token):
+      deliver(answer: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)
+    }
+  }
+}

@@ -1,0 +1,85 @@
+import Base
+import Crypto
+import EtcdAPI
+import EventLoop
+import Linux
+import StoreServerCore
+
+/// Hashes and verifies passwords on threads of their own, so that neither requests nor TLS
+/// handshakes wait for them.
+final class PasswordWorkers {
+  enum Outcome: Sendable {
+    case token(String)
+    /// The request with the password's hash, for the member.
+    case request(ClientEvent)
+    case refused(EtcdStatus)
+  }
+
+  private struct Entry {
+    let job: PasswordJob
+    let issuer: Tokens.Issuer
+    let isWanted: () -> Bool
+    let completion: (Outcome) -> Void
+  }
+
+  /// Further jobs are refused. At the default cost, one thread needs a minute for so many.
+  private static let waitingMax = 1_024
+
+  private let loop: EventLoop
+  private let pool: WorkerPool
+  private let cost: Int
+  /// One core stays free for the event loop.
+  private let threadCount = min(8, max(1, Machine.processorCount - 1))
+  private var runningCount = 0
+  private var waiting = Deque<Entry>()
+
+  init(cost: Int, loop: EventLoop) throws(Errno) {
+    self.cost = cost
+    self.loop = loop
+    pool = try WorkerPool(threads: threadCount)
+  }
+
+  /// Queues a job. It is dropped if `isWanted` is false before or after the work.
+  func add(
+    _ job: PasswordJob, issuer: Tokens.Issuer, isWanted: @escaping () -> Bool,
+    completion: @escaping (Outcome) -> Void
+  ) {
+    guard waiting.count < Self.waitingMax else { return completion(.refused(.tooManyRequests)) }
+    waiting.append(Entry(job: job, issuer: issuer, isWanted: isWanted, completion: completion))
+    startNext()
+  }
+
+  private func startNext() {
+    while runningCount < threadCount, let entry = waiting.popFirst() {
+      guard entry.isWanted() else { continue }
+      runningCount += 1
+      let (job, issuer, cost) = (entry.job, entry.issuer, cost)
+      loop.offload(to: pool) {
+        PasswordWorkers.perform(job, cost: cost, issuer: issuer)
+      } completion: { [self] outcome in
+        runningCount -= 1
+        if entry.isWanted() { entry.completion(outcome) }
+        startNext()
+      }
+    }
+  }
+
+  private static func perform(_ job: PasswordJob, cost: Int, issuer: Tokens.Issuer) -> Outcome {
+    guard case .verify(let user, let hash, let revision) = job.work else {
+      guard job.password.count <= Bcrypt.passwordBytesMax,
+        let request = job.request(with: Bcrypt.hash(job.password, cost: cost))
+      else {
+        return .refused(EtcdStatus(code: 2, text: "bcrypt: password length exceeds 72 bytes"))
+      }
+      return .request(request)
+    }
+    // An unknown user takes as long as a wrong password, so the time does not tell who exists.
+    if hash.isEmpty { _ = Bcrypt.hash(job.password, cost: cost) }
+    guard Bcrypt.matches(job.password, hash: hash) else { return .refused(.authenticationFailed) }
+    guard let token = issuer.token(for: user, revision: revision, at: Machine.wallTime()) else {
+      return .refused(
+        EtcdStatus(code: 2, text: "auth: token signing attempted with verify-only key"))
+    }
+    return .token(token)
+  }
+}
