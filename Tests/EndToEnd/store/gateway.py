@@ -26,7 +26,7 @@ def b64(text):
 
 def metric(member, name):
     """Returns the sum of the samples whose line matches a pattern."""
-    page = run("curl", "-sk", "--noproxy", "*", member.metrics + "/metrics").stdout
+    page = run("curl", "-s", member.metrics + "/metrics", check=False).stdout
     return sum(float(line.split()[-1]) for line in page.splitlines() if re.match(name, line))
 
 
