@@ -35,11 +35,10 @@ public struct ClusterPlan: Hashable, Sendable {
   /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
   var inactive: InactiveProcesses?
 
-  /// The processes of a cluster other than the store's members. All lists are empty if `keelson up`
-  /// has never run in the directory.
+  /// The nodes and API servers of a stopped cluster. Both lists are empty if `keelson up` has never
+  /// run in the directory. Components have no state to keep, so `up` plans them again.
   struct InactiveProcesses: Hashable, Sendable {
     var nodes: [String] = []
-    var components: [ClusterComponent] = []
     var apiServers: [ClusterAPIServer] = []
   }
 
@@ -134,18 +133,18 @@ public struct ClusterPlan: Hashable, Sendable {
   /// Whether this host has the keys of the CAs. Such a host also updates the certificate roles.
   var hasAuthorityKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
 
-  /// Moves every process except the members to `inactive`.
+  /// Removes every process except the members, and records them in `inactive`.
   mutating func reduceToStore() {
     guard !isStoreOnly else { return }
-    inactive = InactiveProcesses(nodes: nodes, components: components, apiServers: apiServers)
+    inactive = InactiveProcesses(nodes: nodes, apiServers: apiServers)
     (nodes, components, apiServers) = ([], [], [])
     network.isOn = false
   }
 
-  /// Undoes `reduceToStore`.
+  /// Restores the processes in `inactive`.
   mutating func activateAll() {
     guard let inactive else { return }
-    (nodes, components, apiServers) = (inactive.nodes, inactive.components, inactive.apiServers)
+    (nodes, apiServers) = (inactive.nodes, inactive.apiServers)
     self.inactive = nil
   }
 
@@ -166,9 +165,10 @@ public struct ClusterPlan: Hashable, Sendable {
     var object = JSONObject()
     object["format"] = .string(Self.formats[isPlain ? 0 : 1])
     object["members"] = .array(members.map(\.json))
-    // An earlier version ignores `storeOnly`, so its `up` finds and starts all processes.
+    // The `up` of an earlier version ignores `storeOnly`. It adds the missing components, and so
+    // writes the file again without that field.
     object["nodes"] = .strings(inactive?.nodes ?? nodes)
-    object["components"] = .array((inactive?.components ?? components).map(\.json))
+    object["components"] = .array(components.map(\.json))
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
     if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }

@@ -85,8 +85,6 @@ struct ClusterPlanning {
       plan.grow(toNodes: wishes.nodes ?? 1)
       plan.nodeSettings.runtime = .containers
     }
-    // A sidecar may listen on a metrics port by now. `addComponents` then chooses another.
-    plan.components.removeAll { !isFree($0.metricsPort) }
     for server in plan.apiServers { try requireFree(server.port, for: server.name) }
   }
 
