@@ -229,11 +229,11 @@ let table = [
   Row(
     "Daemons", "Cluster", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport", "StoreServer",
-      "StoreClient", "Objects", "NetworkModel", "KubeClient", "ReconcilerKit", "ObjectRules",
-      "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime", "APIServerCore",
-      "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent", "MonitoringCore",
-      "Monitoring", "Mesos", "Dashboard", "CommandKit",
+      "Base", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport", "EtcdAPI",
+      "StoreServer", "StoreClient", "Objects", "NetworkModel", "KubeClient", "ReconcilerKit",
+      "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
+      "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
+      "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
     ]),
   Row("ClusterCore", "Cluster", .pure, ["Base", "JSON"]),
   Row(
