@@ -7,7 +7,7 @@ from pathlib import Path
 import isolation
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "store"))
-from members import Case, Member, ask, etcdctl, free_url, until
+from members import KEELSON, Case, Member, ask, etcdctl, free_url, until
 
 __all__ = ["PASSWORD", "USER", "ThreeMembers", "etcdctl", "free_url", "main", "until"]
 
@@ -17,7 +17,7 @@ USER, PASSWORD = "application", "secret"
 class ThreeMembers(Case):
     def setUp(self) -> None:
         super().setUp()
-        self.members: list[Member] = self.serving("a", "b", "c")
+        self.members: list[Member] = self.serving("a", "b", "c", program=[KEELSON, "store", "serve", "--bcrypt-cost=4"])
         self.root_flags: list[str] = []
 
     def enable_auth(self, prefix: str) -> None:

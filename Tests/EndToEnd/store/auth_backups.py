@@ -39,7 +39,7 @@ class AuthBackups(Case):
         path = f"{self.folder}/{source.name}.db"
         etcdctl([source], ROOT, "snapshot", "save", path)
         run(*program, path, *target.identity([target]))
-        target.start([target])
+        target.start([target], "--bcrypt-cost=4")
         until(lambda: etcdctl([target], ROOT, "get", "shared", check=False).returncode == 0, f"{target.name} to serve")
         return target
 

@@ -66,9 +66,9 @@ def hash_at_compaction(method, request, ours, theirs):
 
 
 @difference
-def gateway_error_fields(method, request, ours, theirs):
-    """3.6's gateway reports an error as a code and a message; older versions add further fields"""
-    return method == "error form" and ours == {**theirs, "fields": ["code", "message"]}
+def failed_precondition(method, request, ours, theirs):
+    """3.6's gateway reports FailedPrecondition with the HTTP status 400; 3.4's with 412"""
+    return method in ("error form", "HTTP") and theirs["status"] == 412 and ours == {**theirs, "status": 400}
 
 
 @difference

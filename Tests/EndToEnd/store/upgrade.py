@@ -43,7 +43,7 @@ class UpgradeToAuth(Case):
         writer = self.writer(cluster)
         for count, member in enumerate(cluster, 1):
             member.kill()
-            member.program = (KEELSON, "store", "serve")
+            member.program = (KEELSON, "store", "serve", "--bcrypt-cost=4")
             member.start(cluster)
             member.await_health()
             writer.goes_on()
