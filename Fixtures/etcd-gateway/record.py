@@ -52,7 +52,7 @@ CALLS: list[tuple[str, str, str, dict[str, Any]]] = [
     ("lease/revoke", LEASE + "LeaseRevoke", "LeaseRevoke", {"ID": -9223372036854775808}),
     ("lease/leases", LEASE + "LeaseLeases", "LeaseLeases", {}),
     ("cluster/member/list", "/etcdserverpb.Cluster/MemberList", "MemberList", {"linearizable": True}),
-    ("maintenance/hashkv", MAINTENANCE + "HashKV", "HashKV", {"revision": 3}),
+    ("maintenance/hash", MAINTENANCE + "Hash", "Hash", {}),
     ("kv/compaction", KV + "Compact", "Compaction", {"revision": 2, "physical": True}),
     ("lock/lock", "/v3lockpb.Lock/Lock", "Lock", {"name": "bA==", "lease": 7}),
     ("election/campaign", ELECTION + "Campaign", "Campaign", {"name": "ZQ==", "lease": 7, "value": "dg=="}),
@@ -107,8 +107,7 @@ def main() -> None:
     rows = []
     with etcd():
         for path, _, _, request in CALLS:
-            # etcd 3.5.1 serves HashKV at the path of Hash.
-            url = "http://127.0.0.1:2379/v3/" + path.replace("hashkv", "hash")
+            url = f"http://127.0.0.1:2379/v3/{path}"
             with urllib.request.urlopen(url, json.dumps(request).encode(), 20) as body:
                 # The first response of a watch has no events.
                 lines = [body.readline() for _ in range(2 if path == "watch" else 1)]

@@ -11,11 +11,12 @@ import json
 import re
 import socket
 import ssl
+import subprocess
 import unittest
 from pathlib import Path
 
 import grpc
-from members import KEELSON, Case, ask, etcdctl, free_url, run, until
+from members import ENVIRONMENT, KEELSON, Case, ask, etcdctl, free_url, run, until
 
 SERVING, NOT_SERVING, SERVICE_UNKNOWN = b"\x08\x01", b"\x08\x02", b"\x08\x03"
 
@@ -168,6 +169,24 @@ class Streams(GatewayCase):
         _, stream = self.watch(member, "a", {"Grpc-Timeout": "2S"})
         self.assertEqual([chunk["error"]["code"] for chunk in stream], [4])
         self.await_ended(member, "Watch", "DeadlineExceeded")
+
+    def test_a_lock_waiter_that_disconnects_leaves_the_queue(self):
+        member = self.single(*self.use_tls(), scheme="https")
+        for lease in (1, 2):
+            self.call(member, "lease/grant", {"ID": lease, "TTL": 600})
+        self.call(member, "lock/lock", {"name": b64("l"), "lease": 1})
+
+        def is_waiting():
+            return "kvs" in self.call(member, "kv/range", {"key": b64("l/2")})
+        for version in ("--http1.1", "--http2"):
+            with subprocess.Popen(["curl", "-s", version, "--cacert", "ca.crt", "--cert", "app.crt", "--key", "app.key",
+                                   member.client + "/v3/lock/lock", "-d", json.dumps({"name": b64("l"), "lease": 2})],
+                                  env=ENVIRONMENT) as waiter:
+                try:
+                    until(is_waiting, "the waiter's key")
+                finally:
+                    waiter.kill()
+            until(lambda: not is_waiting(), "the waiter's key to be deleted")
 
     def test_a_slow_reader_of_a_watch_is_paused_and_misses_nothing(self):
         # With TLS, output reaches the socket later than it is written.

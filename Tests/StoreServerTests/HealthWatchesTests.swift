@@ -1,0 +1,28 @@
+import EtcdAPI
+import Testing
+import Transport
+
+@testable import StoreServer
+
+@Suite struct `Health watches` {
+  private let first = HTTPStreamID(connection: 1, stream: 1)
+  private let second = HTTPStreamID(connection: 1, stream: 3)
+
+  @Test func `a watch gets the first status and then only changes`() {
+    var watches = HealthWatches()
+    watches.add(first, isKnownService: true)
+    watches.add(second, isKnownService: false)
+    let statuses: [HealthWatches.Status] = [.serving, .serving, .notServing, .serving]
+    #expect(statuses.map { watches.update($0) } == [[first], [], [first], [first]])
+  }
+
+  @Test func `probes repeat only while there are watches, one at a time`() {
+    var watches = HealthWatches()
+    func ticks() -> [Bool] { (0..<4).map { _ in watches.tick(period: 2) } }
+    #expect(ticks() == [false, false, false, false])
+    watches.add(first, isKnownService: true)
+    #expect(ticks() == [false, true, false, false])
+    _ = watches.update(.serving)
+    #expect(ticks() == [true, false, false, false])
+  }
+}
