@@ -84,7 +84,10 @@ let table = [
     ]),
   Row(
     "StoreCommands", "Store", .shell,
-    ["Base", "Linux", "JSON", "Protobuf", "Crypto", "EtcdAPI", "StoreClient"]),
+    [
+      "Base", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Crypto", "EventLoop", "Transport",
+      "EtcdAPI", "StoreClient",
+    ]),
   Row("Informers", "Store", .pure, ["Base", "EtcdAPI"]),
   Row(
     "KeelsonStore", "Store", .shell,
@@ -268,7 +271,7 @@ let table = [
       "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
-      "KeelsonReconciler",
+      "KeelsonReconciler", "KVStore",
     ]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),

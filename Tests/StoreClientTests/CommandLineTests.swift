@@ -155,6 +155,8 @@ private final class RecordedConsole: Sendable {
 
   private func console(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
+      loop: loop, readPassword: { (prompt) throws(CommandFailure) in "typed at \(prompt)" },
+      readBucket: { _, _ in [:] },
       environment: environment, isRoot: false, isTerminal: isTerminal,
       write: { [self] bytes in written.withLock { $0.output.write(bytes) } },
       writeError: { [self] bytes in written.withLock { $0.errors.write(bytes) } },
@@ -167,7 +169,7 @@ private final class RecordedConsole: Sendable {
         do throws(EndpointError) {
           return members.client(
             try StoreEndpoint.list(configuration.endpoints), options: configuration.options,
-            loop: loop)
+            credentials: configuration.credentials, loop: loop)
         } catch {
           throw .endpoint(error)
         }
@@ -210,11 +212,39 @@ private final class RecordedConsole: Sendable {
     #expect(console.output == "{\"deleted\":1}\n")
   }
 
+  @Test func `Authenticate carries no token, and other requests carry the newest`() throws {
+    let calls: [Result<Bytes, CallFailure>] = [
+      .success(AuthenticateResponse(token: "old").encoded), .failure(.status(.invalidAuthToken)),
+      .success(AuthenticateResponse(token: "new").encoded), .success(PutResponse().encoded),
+    ]
+    let members = ScriptedMembers(["a:1": .init(calls: calls)])
+    #expect(try RecordedConsole(members).run("put k v --endpoints a:1 --user alice") == 0)
+    #expect(
+      members.log.dropFirst() == [
+        "a:1 authenticate", "a:1 put token=old", "a:1 authenticate", "a:1 put token=new",
+      ])
+  }
+
+  @Test func `a JWT is sent as it is`() throws {
+    let members = ScriptedMembers(["a:1": .init(calls: [.success(PutResponse().encoded)])])
+    #expect(try RecordedConsole(members).run("put k v --endpoints a:1 --auth-jwt-token a.b.c") == 0)
+    #expect(members.log.last == "a:1 put token=a.b.c")
+  }
+
+  @Test func `an endpoint without a scheme uses TLS if plain connections are forbidden`() throws {
+    let members = ScriptedMembers(["https://a:1": .init(calls: [.success(PutResponse().encoded)])])
+    #expect(
+      try RecordedConsole(members).run("put k v --endpoints a:1 --insecure-transport=false") == 0)
+  }
+
   @Test func `flags before the verb move behind it`() {
     #expect(
       StoreCommand.verbFirst(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
         == ["lease", "list", "--endpoints", "x:1", "--hex", "-w=json", "a"])
     #expect(StoreCommand.verbFirst(["get", "-w", "json"]) == ["get", "-w", "json"])
+    #expect(
+      StoreCommand.verbFirst(["-w", "table", "endpoint", "--cluster", "status"])
+        == ["endpoint", "status", "-w", "table", "--cluster"])
     #expect(StoreCommand.verbFirst(["--help"]) == ["--help"])
     #expect(StoreCommand.verbFirst(["--cert"]) == ["--cert"])
   }

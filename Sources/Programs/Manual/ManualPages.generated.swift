@@ -2614,9 +2614,22 @@ Until the fourth step you can go back by starting the API servers as they were.
 An import that is interrupted while it follows can be run again: it compares, and goes on. `--cut-over` does not wait for
 Enter, which suits a script that has stopped the writers already.
 
+## Users and passwords
+
+If etcd has authentication enabled, add `--from-user NAME` for a user with the role `root`. The import prompts for the
+password, unless you give `NAME:PASSWORD` or `--from-password`.
+
+At the cut-over it copies the users with their password hashes, the roles and the grants, and then enables authentication if
+etcd has it enabled. **Until then the store does not ask for passwords**, and the import warns of that. To protect it earlier,
+create `root` in the store, enable authentication, and import with `--user root`. A user that already exists in the store
+keeps its password and its roles.
+
+etcd returns password hashes only in a snapshot. If etcd has any user or role, the import therefore needs room for one in
+`TMPDIR`, or in `/var/tmp`.
+
 ## Limits
 
-- The history before the copy is compacted. etcd's users, roles and alarms are left behind.
+- The history before the copy is compacted. etcd's alarms and tokens are not copied.
 - The copy holds all keys in the command's memory, since the store takes them in the order of their revisions.
 - Start again with empty members if the import was interrupted during the copy, if etcd has compacted what it still needs,
   or if somebody else has written to the store. It says so in each case.
@@ -5692,6 +5705,69 @@ URL next to one with TLS, and about the default peer URL.
 - After a restart or a leader change, a lease keeps the TTL that remained at the last write. etcd resets it to the full TTL.
 
 """#),
+  ManualPage(topic: "store-cli", title: "The store's command line", text: #"""
+# The store's command line
+
+`keelson store` has the verbs, flags and exit codes of etcdctl 3.6, and works with etcd too. `keelson store VERB --help`
+lists the flags of a verb. Connection flags can also be set as `KEELSON_*` or `ETCDCTL_*` variables, such as `ETCDCTL_USER`.
+
+| Purpose | Verbs |
+|---|---|
+| Keys | `get`, `put`, `del`, `txn`, `watch`, `lease`, `compact` |
+| Coordination | `lock`, `elect` |
+| Access | `auth`, `user`, `role`, `certificate-roles` |
+| Cluster | `member`, `move-leader`, `endpoint`, `alarm`, `defrag`, `downgrade` |
+| Copies | `snapshot`, `import`, `make-mirror` |
+| Load tests | `check perf`, `check datascale` |
+| Client | `version`, `completion` |
+
+## Passwords
+
+```sh
+keelson store user add root
+keelson store auth enable
+keelson store get greeting --user root
+```
+
+`--user NAME` prompts for the password on a terminal, and otherwise reads one line of standard input. Other users of the host
+can see `--user NAME:PASSWORD` and `--password` in the process list, so use `ETCDCTL_PASSWORD` in scripts. The client renews
+an expired token by itself, except one given with `--auth-jwt-token`.
+
+## Locks and elections
+
+```sh
+keelson store lock migration --ttl 10 -- ./migrate.sh
+keelson store elect primary host-1
+keelson store elect --listen primary
+```
+
+These use the same keys as etcdctl and etcd's Go client, so all of them exclude each other. Without a program, the lock is held
+until SIGINT or SIGTERM. With one, `lock` forwards those signals, waits for the program, and exits with its status.
+
+If the lease expires or the key is deleted, the command prints `session expired` and exits with 1. The program gets SIGTERM,
+and SIGKILL 2 seconds later. Another client may hold the lock by then, so guard writes with the program's variables:
+`ETCD_LOCK_KEY` exists only while the lock is held, and `ETCD_LOCK_REV` is higher for each new holder.
+
+## Mirrors and load tests
+
+`make-mirror DESTINATION` copies the keys under `--prefix` and then applies each change, without leases or revision numbers.
+It prints the number of writes every 30 seconds, and exits at the first error. A new run does not delete keys that were
+deleted in between, unless `--rev` lets it replay them.
+
+`check perf` writes for 60 seconds (`--duration`), and `check datascale` writes 10,000 keys or more (`--load`). Both refuse a
+prefix that has keys, and delete their keys at the end, also when interrupted.
+
+## Differences from etcdctl
+
+- `endpoint status` and `endpoint hashkv` print the columns of etcdctl 3.4. `-w json` has the newer fields.
+- `endpoint hashkv` warns on standard error if members report different hashes for one revision.
+- `--hex` does not change the `fields` format. Verbs cannot be abbreviated.
+- Requests have no size limit in the client unless `--max-request-bytes` sets one.
+- With `--discovery-srv DOMAIN --insecure-discovery=false`, only TLS endpoints within the domain are used, and each
+  certificate must name its endpoint. The SRV response must fit in one UDP datagram of 1,232 bytes.
+- `completion` supports bash, zsh and fish.
+
+"""#),
   ManualPage(topic: "streams", title: "Reaching into a pod", text: #"""
 # Reaching into a pod
 
@@ -5996,6 +6072,7 @@ The simulator runs the product's own code under seeded faults. A seed replays ex
 | `--scenario` | faults | checks |
 |---|---|---|
 | `store`, `members` | disk, network and clock faults; damaged files; replaced members; restores; key rotation | linearizability, complete watches, leases, equal state |
+| `access` | the disk, network and clock faults of `store` | one holder of a lock at a time; a revoked permission stays revoked at every member |
 | `control-plane` | processes killed or paused past their lease; slow watches; lost nodes; concurrent edits | surge, availability, leadership, finalizers and evictions at every revision; the final state |
 | `workloads` | the same, for one controller in each seed | that controller's invariants, milestones and final state |
 | `pod-life` | a kill or power loss after each effect of the agent and supervisor; eviction; shutdown | containers keep running, none starts twice, and nothing is left behind |

@@ -51,6 +51,12 @@ public struct RecordData: Hashable, Sendable {
     Self(type: .srv, head: octets(of: [priority, weight, port]), names: [target])
   }
 
+  /// The target and port of an SRV record.
+  public var service: (target: DomainName, port: UInt16)? {
+    guard type == .srv, head.count == 6, let target = names.first else { return nil }
+    return (target, UInt16(head[4]) << 8 | UInt16(head[5]))
+  }
+
   /// Describes a zone that nobody transfers, so its serial number and its timers are constants.
   public static func soa(server: DomainName, mailbox: DomainName, negativeSeconds: UInt32) -> Self {
     let numbers = octets(of: [1, 7200, 1800, 86400, negativeSeconds])

@@ -35,9 +35,13 @@ public struct ClientConfiguration: Hashable, Sendable {
   ]
 
   /// `host` is searched for the endpoints and certificates that the flags do not give.
-  public init(_ values: FlagValues, host: LocalStore.Host = .process) throws(CommandFailure) {
+  /// `discovered` replaces `--endpoints`.
+  public init(
+    _ values: FlagValues, discovered: [String]? = nil, host: LocalStore.Host = .process
+  ) throws(CommandFailure) {
     // Lists are often written with spaces.
-    endpoints = values.text("endpoints").split { $0 == "," || $0 == " " }.map(String.init)
+    endpoints =
+      discovered ?? values.text("endpoints").split { $0 == "," || $0 == " " }.map(String.init)
     credentials = StoreCredentials(
       trustedCAs: values.givenText("cacert"), certificate: values.givenText("cert"),
       key: values.givenText("key"),

@@ -74,6 +74,12 @@ extension StoreCommand {
     try session.emit { (out) throws(CommandFailure) in
       try session.printer.render(answers, into: &out)
     }
+    let hashes = answers.map(\.response)
+    for revision in HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision) {
+      session.complain(
+        "Warning: the hashes at revision \(revision) differ, so a member may be corrupt. "
+          + "See 'keelson help corruption'.")
+    }
     if let (_, error) = failures.last { throw CommandFailure(error) }
   }
 
@@ -108,8 +114,25 @@ extension StoreCommand {
     }
   }
 
-  @Sendable private static func declareCluster(_ flags: inout FlagSet) {
+  @Sendable static func declareCluster(_ flags: inout FlagSet) {
     flags.declare("cluster", .boolean, help: "Ask all endpoints of the cluster's member list")
+  }
+}
+
+extension HashKVResponse {
+  /// Hashes are comparable only within one cluster and between the same two revisions. `requested`
+  /// is the value of `--rev`, which etcd before 3.6 does not repeat in its response.
+  static func revisionsWithDifferentHashes(
+    _ responses: [HashKVResponse], requested: Int64
+  ) -> [Int64] {
+    var hashes: [[Int64]: Set<UInt32>] = [:]
+    for response in responses {
+      let header = response.header ?? ResponseHeader()
+      let revision = [response.hashRevision, requested].first { $0 > 0 } ?? header.revision
+      let scope = [revision, response.compactRevision, Int64(bitPattern: header.clusterID)]
+      hashes[scope, default: []].insert(response.hash)
+    }
+    return hashes.filter { $0.value.count > 1 }.map { $0.key[0] }.sorted()
   }
 }
 

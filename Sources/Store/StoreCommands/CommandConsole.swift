@@ -1,13 +1,25 @@
 public import Base
 public import EtcdAPI
+public import EventLoop
 public import JSON
+public import Linux
 public import StoreClient
 
 /// A function that returns the JSON form of a binary value, or nil if it does not know the key.
 public typealias RecordDecoder = @Sendable (_ key: Bytes, _ value: Bytes) -> JSONValue?
 
+/// A function that returns the entries of a bucket in an etcd snapshot. It is passed in so that the
+/// client libraries, which import this module, do not depend on the server's storage code.
+public typealias BucketReader =
+  @Sendable (_ snapshot: borrowing FileDescriptor, _ bucket: Bytes) throws -> [Bytes: Bytes]
+
 /// What a command of the store's client may touch outside: the shell hands it in.
 public struct CommandConsole: Sendable {
+  /// The loop on which the command runs.
+  public var loop: EventLoop
+  /// Prompts for a password and reads it.
+  public var readPassword: @Sendable (String) throws(CommandFailure) -> String
+  public var readBucket: BucketReader
   /// The process's environment.
   public var environment: [String: String]
   public var isRoot: Bool
@@ -29,6 +41,9 @@ public struct CommandConsole: Sendable {
   public var decodeRecord: RecordDecoder
 
   public init(
+    loop: EventLoop,
+    readPassword: @escaping @Sendable (String) throws(CommandFailure) -> String,
+    readBucket: @escaping BucketReader,
     environment: [String: String], isRoot: Bool, isTerminal: Bool,
     write: @escaping @Sendable (Bytes) -> Void,
     writeError: @escaping @Sendable (Bytes) -> Void,
@@ -40,6 +55,9 @@ public struct CommandConsole: Sendable {
     isListening: (@Sendable (UInt16) -> Bool)? = nil,
     decodeRecord: @escaping RecordDecoder = { _, _ in nil }
   ) {
+    self.loop = loop
+    self.readPassword = readPassword
+    self.readBucket = readBucket
     self.environment = environment
     self.isRoot = isRoot
     self.isTerminal = isTerminal

@@ -14,6 +14,8 @@ public struct CommandFailure: Error, Hashable, Sendable {
   }
 
   public let code: Code
+  /// The exit status of the process. It is `code`, except after a program that a verb ran.
+  public private(set) var exitStatus: Int32
   /// As etcdctl words it, without its `Error: `.
   public let message: String
   /// What the user can do about it.
@@ -21,8 +23,14 @@ public struct CommandFailure: Error, Hashable, Sendable {
 
   public init(_ code: Code, _ message: String, hint: String? = nil) {
     self.code = code
+    exitStatus = code.rawValue
     self.message = message
     self.hint = hint
+  }
+
+  init(exitStatus: Int32, _ message: String) {
+    self.init(.error, message)
+    self.exitStatus = exitStatus
   }
 
   /// The lines for standard error.
@@ -56,8 +64,10 @@ extension StoreError {
       "The connection broke after the request was sent: read the key to see whether it was applied."
     case .compacted(let oldest) where oldest > 0: "The oldest revision still kept is \(oldest)."
     case .status(.permissionDenied):
-      "The client certificate's role does not allow this. Whatever concerns the whole store needs "
-        + "O=root; see 'keelson help roles'."
+      "The roles of the user or the client certificate do not allow this. Administration needs "
+        + "the role root, and a certificate needs O=root; see 'keelson help roles'."
+    case .status(.userNameEmpty): "If authentication is enabled, add --user NAME."
+    case .status(.rootUserMissing): "Create it with 'keelson store user add root'."
     case .status(.noSpace):
       "Delete what is not needed, run 'keelson store compact' with the revision that "
         + "'keelson store endpoint status -w json' shows. The alarm then clears by itself; on "

@@ -24,6 +24,10 @@ enum KeyArguments {
     flags.declare(
       "from-key", .boolean, help: "Get keys greater than or equal to the given key by bytes")
     flags.declare("rev", .integer, default: "0", help: "The revision to read at")
+    flags.declare("min-create-rev", .integer, help: "Minimum create revision")
+    flags.declare("max-create-rev", .integer, help: "Maximum create revision")
+    flags.declare("min-mod-rev", .integer, help: "Minimum modification revision")
+    flags.declare("max-mod-rev", .integer, help: "Maximum modification revision")
     flags.declare("keys-only", .boolean, help: "Get only the keys")
     flags.declare("count-only", .boolean, help: "Get only the count")
     flags.declare(
@@ -35,6 +39,10 @@ enum KeyArguments {
     var request = RangeRequest(key: key, rangeEnd: end)
     request.limit = values.integer("limit")
     request.revision = values.integer("rev")
+    request.minCreateRevision = values.integer("min-create-rev")
+    request.maxCreateRevision = values.integer("max-create-rev")
+    request.minModRevision = values.integer("min-mod-rev")
+    request.maxModRevision = values.integer("max-mod-rev")
     request.keysOnly = values.boolean("keys-only")
     request.countOnly = values.boolean("count-only")
     request.serializable = try isSerializable(values)
@@ -133,6 +141,7 @@ enum KeyArguments {
 
   static func declareDelete(_ flags: inout FlagSet) {
     flags.declare("prefix", .boolean, help: "Delete keys with matching prefix")
+    flags.declare("range", .boolean, help: "Delete [key, range_end) without a warning and a delay")
     flags.declare("prev-kv", .boolean, help: "Return the deleted key-value pairs")
     flags.declare(
       "from-key", .boolean, help: "Delete keys greater than or equal to the given key by bytes")

@@ -5,7 +5,10 @@ import StoreClient
 extension StoreCommand {
   static let get = StoreCommand(
     "get", operands: "<key> [range_end]", summary: "Get the key or a range of keys.",
-    flags: KeyArguments.declareGet
+    flags: { flags in
+      KeyArguments.declareGet(&flags)
+      flags.declare("stream", .boolean, help: "Receive the keys in several messages (RangeStream)")
+    }
   ) { (values, session) async throws(CommandFailure) in
     var get = try KeyArguments.range(values)
     var style = session.printer.style
@@ -19,7 +22,7 @@ extension StoreCommand {
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     let response = try await session.ask { (client) async throws(StoreError) in
-      try await client.range(request)
+      try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
     }
     try session.emit { (out) throws(CommandFailure) in
       if request.countOnly {
@@ -53,6 +56,15 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     let request = try KeyArguments.delete(values)
     try session.checkFormat()
+    if values.operands.count == 2, !values.boolean("range") {
+      // `del a b` is easily mistaken for deleting two keys.
+      let (first, end) = (GoText.quoted(request.key), GoText.quoted(request.rangeEnd))
+      session.console.writeError(
+        Bytes(
+          "Warning: all keys from \(first) up to \(end) will be deleted in 2 seconds. "
+            + "Press Ctrl-C to cancel, or pass --range to skip the delay.\n"))
+      try? await Task.sleep(for: .seconds(2))
+    }
     let response = try await session.ask { (client) async throws(StoreError) in
       try await client.deleteRange(request)
     }
@@ -102,8 +114,12 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  /// etcdctl's printer of tables knows only members and endpoints: said before anything is changed.
-  fileprivate func checkFormat() throws(CommandFailure) {
+  func show(_ response: RangeResponse) throws(CommandFailure) {
+    try emit { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
+  }
+
+  /// Rejects the table format, which only members and endpoints have, before anything is changed.
+  func checkFormat() throws(CommandFailure) {
     if printer.style.format == .table { throw printer.style.format.unsupported }
   }
 

@@ -152,7 +152,8 @@ extension CommandSession {
       try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
     }
     let member = response.member ?? Member()
-    var outcome = MemberOutcome("added to", member, response.header, response.members)
+    var outcome = MemberOutcome(
+      isLearner ? "added as learner to" : "added to", member, response.header, response.members)
     outcome.newName = name
     try tell(outcome)
   }

@@ -202,6 +202,17 @@ extension LeaseKeepAliveResponse {
 }
 
 extension MemberListResponse {
+  /// The output for `--hex`, in which IDs are strings that JSON readers do not round.
+  var hexJSON: JSONValue {
+    var (list, header) = (GoObject(), GoObject())
+    header.add("cluster_id", .string(GoText.hex(self.header?.clusterID ?? 0)))
+    header.add("member_id", .string(GoText.hex(self.header?.memberID ?? 0)))
+    header.add("raft_term", nonzero: self.header?.raftTerm ?? 0)
+    list.add("header", header.value)
+    list.add("members", nonempty: members.map { $0.goJSON(id: .string(GoText.hex($0.id))) })
+    return list.value
+  }
+
   var goJSON: JSONValue {
     goObject {
       $0.add(header: header)
@@ -211,9 +222,11 @@ extension MemberListResponse {
 }
 
 extension Member {
-  var goJSON: JSONValue {
+  var goJSON: JSONValue { goJSON(id: .number(JSONNumber(id))) }
+
+  fileprivate func goJSON(id: JSONValue) -> JSONValue {
     goObject {
-      $0.add("ID", nonzero: id)
+      $0.add("ID", id)
       $0.add("name", nonempty: name)
       $0.add("peerURLs", nonempty: peerURLs.map(JSONValue.string))
       $0.add("clientURLs", nonempty: clientURLs.map(JSONValue.string))

@@ -43,7 +43,7 @@ extension ResponsePrinter {
     switch style.format {
     case .simple:
       for member in response.members { out.writeLine(cells(member).joined(separator: ", ")) }
-    case .json: out.writeLine(goJSON: response.goJSON)
+    case .json: out.writeLine(goJSON: style.isHex ? response.hexJSON : response.goJSON)
     case .fields: renderFields(response, into: &out)
     case .table:
       let headings = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"]

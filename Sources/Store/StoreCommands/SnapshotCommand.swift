@@ -28,8 +28,6 @@ private final class BackupDraft {
   private let file: FileDescriptor
   private var isKept = false
 
-  private static let checksumBytes = 32
-
   init(for path: String) throws(CommandFailure) {
     self.path = path
     do {
@@ -46,38 +44,43 @@ private final class BackupDraft {
   }
 
   func fill(from backup: StoreBackup) async throws(CommandFailure) {
-    let digest = Digest(.sha256)
-    // The checksum comes as a message of its own, so each piece counts once another follows it.
-    var last = Bytes()
-    while let piece = try await Self.next(of: backup) {
-      try writing { () throws(Errno) in try file.write(piece) }
-      digest.update(last)
-      last = piece
-    }
-    guard last.count == Self.checksumBytes, last == digest.finish() else {
-      throw CommandFailure(.error, "the backup does not match its SHA-256: nothing was saved")
-    }
-    try writing { () throws(Errno) in
+    try await backup.write(to: file, named: path)
+    do {
       try file.sync()
       try Files.rename(path + ".part", to: path)
       isKept = true
       try Files.syncFolder(Files.folder(of: path))
-    }
-  }
-
-  private static func next(of backup: StoreBackup) async throws(CommandFailure) -> Bytes? {
-    do {
-      return try await backup.next()
-    } catch {
-      throw CommandFailure(error)
-    }
-  }
-
-  private func writing(_ body: () throws(Errno) -> Void) throws(CommandFailure) {
-    do {
-      try body()
     } catch {
       throw CommandFailure(.io, "could not write \(path): \(error)")
+    }
+  }
+}
+
+extension StoreBackup {
+  /// Writes the whole backup to `file` and verifies its checksum. `name` appears in errors.
+  func write(to file: borrowing FileDescriptor, named name: String) async throws(CommandFailure) {
+    let digest = Digest(.sha256)
+    // The checksum is the last message, so a message is hashed only when another one follows.
+    var last = Bytes()
+    while let piece = try await nextPiece() {
+      do {
+        try file.write(piece)
+      } catch {
+        throw CommandFailure(.io, "could not write \(name): \(error)")
+      }
+      digest.update(last)
+      last = piece
+    }
+    guard last == digest.finish() else {
+      throw CommandFailure(.error, "the backup does not match its SHA-256: nothing was saved")
+    }
+  }
+
+  private func nextPiece() async throws(CommandFailure) -> Bytes? {
+    do {
+      return try await next()
+    } catch {
+      throw CommandFailure(error)
     }
   }
 }

@@ -33,29 +33,36 @@ public struct StoreCommand: Sendable {
   /// All verbs, in the order in which `help` lists them.
   public static let all: [StoreCommand] =
     [.get, .put, .delete, .txn, .compact, .defragment, .watch] + leaseCommands + alarmCommands
-    + memberCommands + [.moveLeader, .snapshotSave, .importing] + endpointCommands
+    + [.lock, .elect] + authCommands + userCommands + roleCommands + memberCommands
+    + [.moveLeader, .snapshotSave, .importing, .makeMirror] + endpointCommands + checkCommands
+    + downgradeCommands + [.version]
     + certificateRolesCommands + [.diff]
 
-  /// The arguments with the flags that stand before the verb moved behind it, where etcdctl takes
-  /// them too: `--endpoints x lease list` becomes `lease list --endpoints x`.
+  /// Moves flags from before the verb to after it, because etcdctl accepts them in both places:
+  /// `-w table endpoint --cluster status` becomes `endpoint status -w table --cluster`.
   public static func verbFirst(_ arguments: [String]) -> [String] {
     var shared = FlagSet(command: "store")
     declareShared(&shared)
+    declareCluster(&shared)
     var leading: [String] = []
     var rest = arguments[...]
-    while let flag = rest.first, flag.hasPrefix("-"), flag != "--", flag != "--help", flag != "-h" {
-      leading.append(rest.removeFirst())
-      let wantsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
-      if wantsValue, let value = rest.popFirst() { leading.append(value) }
+    func nextWord() -> String? {
+      while let flag = rest.first, flag.hasPrefix("-"), !["--", "--help", "-h"].contains(flag) {
+        leading.append(rest.removeFirst())
+        let wantsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
+        if wantsValue, let value = rest.popFirst() { leading.append(value) }
+      }
+      return rest.popFirst()
     }
-    if leading.isEmpty { return arguments }
-    let isGroup = all.contains { $0.path.count == 2 && $0.path.first == rest.first }
-    let verb = rest.prefix(isGroup ? 2 : 1)
-    return verb + leading + rest.dropFirst(verb.count)
+    guard let first = nextWord() else { return arguments }
+    let isGroup = all.contains { $0.path.count == 2 && $0.path[0] == first }
+    let second = isGroup ? nextWord() : nil
+    return [first] + (second.map { [$0] } ?? []) + leading + rest
   }
 
   private static func declareShared(_ flags: inout FlagSet) {
     ClientConfiguration.declareFlags(&flags)
+    ClientConfiguration.declareVerbFlags(&flags)
     flags.declare(
       "write-out", letter: "w", .text, default: "simple",
       help: "Output format: simple, json, fields, table, protobuf")
@@ -87,7 +94,7 @@ public struct StoreCommand: Sendable {
       return 0
     } catch {
       if !error.message.isEmpty { console.writeError(Bytes(error.text)) }
-      return error.code.rawValue
+      return error.exitStatus
     }
   }
 
@@ -98,7 +105,7 @@ public struct StoreCommand: Sendable {
     // Only what concerns the connection and the format comes from outside: `KEELSON_PREFIX` must
     // not turn a `del` into one of a whole prefix.
     var settings: [String: String] = [:]
-    for flag in ClientConfiguration.environmentFlags {
+    for flag in ClientConfiguration.environmentFlags + ClientConfiguration.verbEnvironmentFlags {
       for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
     }
     do {
@@ -136,8 +143,12 @@ struct CommandSession: Sendable {
     style.isTerminal = values.isGiven("pretty") ? values.boolean("pretty") : console.isTerminal
     style.decodeRecord = console.decodeRecord
     printer = ResponsePrinter(style)
-    configuration = try ClientConfiguration(values, host: LocalStore.Host(console))
+    let discovered = try ServiceDiscovery(values)?.endpoints(console)
+    var configuration = try ClientConfiguration(
+      values, discovered: discovered, host: LocalStore.Host(console))
     if let notice = configuration.notice { console.writeError(Bytes(notice + "\n")) }
+    try configuration.applyVerbFlags(values, console)
+    self.configuration = configuration
   }
 
   /// A client of all endpoints.
@@ -186,6 +197,13 @@ struct CommandSession: Sendable {
       throw error
     }
     console.write(out.take())
+  }
+}
+
+extension FlagValues {
+  /// Fails with etcdctl's `message` unless there are exactly `count` operands.
+  func requireOperands(_ count: Int, _ message: String) throws(CommandFailure) {
+    if operands.count != count { throw CommandFailure(.badArguments, message) }
   }
 }
 

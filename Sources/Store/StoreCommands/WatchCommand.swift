@@ -19,18 +19,25 @@ struct WatchArguments: Hashable, Sendable {
       "progress-notify", .boolean, help: "Get periodic notifications of progress")
   }
 
-  init(_ values: FlagValues, program: [String]) throws(CommandFailure) {
-    guard let first = values.operands.first, values.operands.count <= 2 else {
+  /// Without operands, the key and range end come from etcdctl's variables in `environment`.
+  init(
+    _ values: FlagValues, program: [String], environment: [String: String] = [:]
+  ) throws(CommandFailure) {
+    var operands = values.operands
+    if operands.isEmpty, let key = environment["ETCDCTL_WATCH_KEY"], !key.isEmpty {
+      operands = [key, environment["ETCDCTL_WATCH_RANGE_END"] ?? ""].filter { !$0.isEmpty }
+    }
+    guard let first = operands.first, operands.count <= 2 else {
       throw CommandFailure(.badArguments, "bad number of arguments")
     }
     let key = ArgumentText.bytes(first)
     if values.boolean("prefix") {
-      if values.operands.count > 1 {
+      if operands.count > 1 {
         throw CommandFailure(.badArguments, "`range_end` and `--prefix` are mutually exclusive")
       }
       request = WatchCreateRequest(prefix: key)
     } else {
-      let end = values.operands.count > 1 ? ArgumentText.bytes(values.operands[1]) : Bytes()
+      let end = operands.count > 1 ? ArgumentText.bytes(operands[1]) : Bytes()
       request = WatchCreateRequest(key: key, rangeEnd: end)
     }
     request.startRevision = values.integer("rev")
@@ -52,7 +59,8 @@ extension StoreCommand {
     if values.boolean("interactive") {
       try await session.watchInteractively(client)
     } else {
-      var arguments = try WatchArguments(values, program: session.program)
+      var arguments = try WatchArguments(
+        values, program: session.program, environment: session.console.environment)
       // Where its start moves with the store, a quiet watch outlives compactions and lost members.
       arguments.request.progressNotify = true
       try await session.follow(client.watch(arguments.request), arguments)

@@ -22,7 +22,7 @@ enum StoreVerbs {
         rows.append(table(command.path[0], group))
       }
     }
-    return rows
+    return rows + [.completion]
   }
 
   /// The last arguments of this process, byte for byte: where one is no UTF-8, Swift has replaced
@@ -44,6 +44,11 @@ enum StoreVerbs {
     switch group {
     case "lease": "Grant, renew, list and revoke leases."
     case "alarm": "List and disarm alarms."
+    case "auth": "Enable, disable and inspect authentication."
+    case "user": "Manage users and their passwords."
+    case "role": "Manage roles and their permissions."
+    case "check": "Measure throughput, latency and memory use."
+    case "downgrade": "Validate, start and cancel a downgrade."
     case "member": "List, add, replace and remove members."
     case "snapshot": "Save, inspect and restore backups."
     case "endpoint": "Ask endpoints for status, health and hash."
@@ -81,6 +86,7 @@ extension CommandConsole {
   /// This process's own.
   fileprivate static func process(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
+      loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucket.entries,
       environment: environmentVariables(),
       isRoot: Machine.userID == 0,
       isTerminal: StandardStream.output.isTerminal,

@@ -1,5 +1,5 @@
 import Base
-import Crypto
+package import Crypto
 import EtcdAPI
 import EventLoop
 import HTTP
@@ -30,18 +30,9 @@ struct TransportConnector: MemberConnector {
 
   /// nil: plain text.
   private func context(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
-    guard endpoint.isSecure ?? credentials.wantTLS else { return nil }
-    var own: TLSCredentials?
-    if let certificate = credentials.certificate, let key = credentials.key {
-      own = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
-    }
-    let verification: TLSSettings.PeerVerification =
-      credentials.skipsVerification ? .none : .required
-    let settings = TLSSettings(
-      role: .client, credentials: own, trustedFile: credentials.trustedCAs,
-      verification: verification, protocols: ["h2"])
+    guard endpoint.isSecure ?? credentials.requiresTLS else { return nil }
     do {
-      return try TLSContext(settings)
+      return try TLSContext(credentials.tlsSettings(protocols: ["h2"]))
     } catch {
       throw CallFailure(error)
     }
@@ -49,9 +40,20 @@ struct TransportConnector: MemberConnector {
 }
 
 extension StoreCredentials {
-  /// Whether endpoints without a scheme are spoken to in TLS.
-  fileprivate var wantTLS: Bool {
+  /// Whether endpoints without a scheme use TLS.
+  package var requiresTLS: Bool {
     trustedCAs != nil || certificate != nil || skipsVerification
+  }
+
+  /// The TLS settings of a client that offers these ALPN protocols.
+  package func tlsSettings(protocols: [String]) -> TLSSettings {
+    var own: TLSCredentials?
+    if let certificate, let key {
+      own = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+    }
+    return TLSSettings(
+      role: .client, credentials: own, trustedFile: trustedCAs,
+      verification: skipsVerification ? .none : .required, protocols: protocols)
   }
 }
 

@@ -3,16 +3,21 @@ import EtcdAPI
 import Protobuf
 import StoreClient
 
-/// One of the two stores of an import. Its failures say which one it is.
+/// One of the stores that a command copies between. Its failures say which one it is.
 struct ImportPeer: Sendable {
   let name: String
   let client: StoreClient
+  /// Returns the advice for an error if it differs from the usual one.
+  private let hint: @Sendable (StoreError) -> String?
 
   /// The first key, and as a range's end the end of all keys.
   static let edge = Bytes([0])
 
-  init(_ name: String, _ client: StoreClient) {
-    (self.name, self.client) = (name, client)
+  init(
+    _ name: String, _ client: StoreClient,
+    hint: @escaping @Sendable (StoreError) -> String? = { _ in nil }
+  ) {
+    (self.name, self.client, self.hint) = (name, client, hint)
   }
 
   func ask<Response>(
@@ -27,33 +32,28 @@ struct ImportPeer: Sendable {
 
   func failure(_ error: StoreError) -> CommandFailure {
     let failure = CommandFailure(error)
-    let hint: String? =
-      switch error {
-      case .compacted, .status(.compacted), .status(.futureRevision), .status(.importOutOfOrder):
-        StoreImport.startAnew
-      case .timedOut(let cause?): "No member answered (\(cause)). Check its URLs and certificates."
-      case .timedOut(nil): "Give it more time with --command-timeout, and run the import again."
-      default: failure.hint
-      }
-    return CommandFailure(failure.code, "\(name): \(failure.message)", hint: hint)
+    return CommandFailure(
+      failure.code, "\(name): \(failure.message)", hint: hint(error) ?? failure.hint)
   }
 
   /// Returns the newest revision, by a linearizable read.
-  func revision() async throws(CommandFailure) -> Int64 {
-    try await read(RangeRequest(key: Self.edge, countOnly: true)).header?.revision ?? 0
+  func revision(reading key: Bytes = edge) async throws(CommandFailure) -> Int64 {
+    try await read(RangeRequest(key: key, countOnly: true)).header?.revision ?? 0
   }
 
   func read(_ request: RangeRequest) async throws(CommandFailure) -> RangeResponse {
     try await ask { (client) async throws(StoreError) in try await client.range(request) }
   }
 
-  /// Reads all keys as they were at a revision, and gives `body` each page with its request.
+  /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.
   ///
   /// etcd counts all further keys for each page, so pages grow until they have some megabytes.
   func readPages(
-    at revision: Int64, _ body: (RangeRequest, RangeResponse) async throws(CommandFailure) -> Void
+    of prefix: Bytes = Bytes(), at revision: Int64,
+    _ body: (RangeRequest, RangeResponse) async throws(CommandFailure) -> Void
   ) async throws(CommandFailure) {
-    var request = RangeRequest(key: Self.edge, rangeEnd: Self.edge, limit: 100, revision: revision)
+    var request = RangeRequest(prefix: prefix)
+    (request.limit, request.revision) = (100, revision)
     while true {
       let page = try await read(request)
       try await body(request, page)

@@ -5,13 +5,14 @@ import StoreClient
 
 /// Moves the keys of a running etcd into an empty store, under the revisions that they have there.
 ///
-///     copy --> compare --> follow by a watch --Enter, and a quiet second--> leases --> done
+///     copy --> compare --> follow by a watch --Enter, and a quiet second--> users --> leases
 ///
 /// It only reads from etcd. One that was interrupted behind its copy goes on with the comparison.
 struct StoreImport {
   private let source: ImportPeer
   private let target: ImportPeer
   private let console: CommandConsole
+  private let readAuth: () async throws(CommandFailure) -> AuthRecords
   /// How many changes the target has, and its revision.
   private var changes: Int64 = 0
   private var revision: Int64 = 0
@@ -35,23 +36,68 @@ struct StoreImport {
     case failed(StoreError)
   }
 
-  init(source: ImportPeer, target: ImportPeer, console: CommandConsole) {
+  init(
+    source: ImportPeer, target: ImportPeer, console: CommandConsole,
+    readAuth: @escaping () async throws(CommandFailure) -> AuthRecords
+  ) {
+    self.readAuth = readAuth
     (self.source, self.target, self.console) = (source, target, console)
   }
 
   mutating func run(waitsForEnter: Bool) async throws(CommandFailure) {
+    // Users that cannot be read must fail the import before any key is copied.
+    var auth = try await readAuth()
     let newest = try await source.revision()
     try await apply(ImportRequest())
+    try await checkTarget(accepts: auth)
     if changes == 0 { try await copy(at: newest) }
     guard try await source.revision() >= revision else { throw Self.noCopy }
     let keys = try await compare()
     say("The store has the same \(keys) keys as etcd at revision \(revision), and follows it.")
     if waitsForEnter { say("Stop the API servers, and then press Enter to cut over.") }
     try await follow(waitsForEnter: waitsForEnter)
+    if await !auth.areCurrent(in: source) { auth = try await readAuth() }
+    try await copyUsers(auth)
     let leases = try await moveLeases()
+    if auth.isEnabled { try await enableAuthentication() }
     say("Cut over at revision \(revision), with \(leases) leases. etcd is not followed any more.")
     let endpoints = target.client.endpoints.map(\.text).joined(separator: ",")
     say("Start the API servers with --etcd-servers=\(endpoints)")
+  }
+
+  /// Fails if the target cannot store users, and warns if it is less protected than etcd.
+  private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
+    if auth.users.isEmpty, auth.roles.isEmpty { return }
+    let status = try await target.ask { (client) async throws(StoreError) in
+      try await client.auth(AuthStatusRequest())
+    }
+    guard auth.isEnabled, !status.enabled else { return }
+    console.writeError(
+      Bytes(
+        "Warning: etcd requires authentication. The store does not until the cut-over is complete, "
+          + "so keep other clients away from it.\n"))
+  }
+
+  private func copyUsers(_ auth: AuthRecords) async throws(CommandFailure) {
+    if auth.users.isEmpty, auth.roles.isEmpty { return }
+    let existing = try await target.ask { (client) async throws(StoreError) in
+      try await auth.add(to: client)
+    }
+    say("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
+    for name in existing {
+      say("The user \(GoText.quoted(name)) already existed in the store and keeps its password.")
+    }
+  }
+
+  private func enableAuthentication() async throws(CommandFailure) {
+    do {
+      _ = try await target.client.auth(AuthEnableRequest())
+    } catch {
+      throw CommandFailure(
+        .error, "all data is copied, but authentication could not be enabled: \(error)",
+        hint: "Any client may be able to use the store. Run 'keelson store auth enable' now.")
+    }
+    say("Authentication is enabled, as in etcd.")
   }
 
   private func say(_ line: String) { console.write(Bytes(line + "\n")) }

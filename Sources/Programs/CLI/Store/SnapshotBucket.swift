@@ -1,0 +1,19 @@
+import Base
+import KVStore
+import Linux
+
+/// Reads small buckets of an etcd snapshot for `store import`.
+enum SnapshotBucket {
+  @Sendable static func entries(
+    in snapshot: borrowing FileDescriptor, bucket: Bytes
+  ) throws -> [Bytes: Bytes] {
+    let file = try snapshot.duplicate()
+    let bolt = try BoltReader(size: try file.status().size) { offset, count in
+      // The reader reports a short read as a truncated file.
+      (try? file.read(count, at: offset)) ?? Bytes()
+    }
+    var (cursor, entries) = (try bolt.entries(of: bucket), [Bytes: Bytes]())
+    while let entry = try cursor.next() { entries[entry.key] = entry.value }
+    return entries
+  }
+}

@@ -1,0 +1,186 @@
+import Base
+import Crypto
+import EtcdAPI
+import EventLoop
+import HTTP
+import StoreClient
+import Transport
+
+/// The load tests of etcdctl, with its workloads and its limits for passing.
+extension StoreCommand {
+  static let checkCommands: [StoreCommand] = [checkPerformance, checkDataScale]
+
+  private static let loads = [
+    ["s", "small"], ["m", "medium"], ["l", "large"], ["xl", "xLarge"],
+  ]
+  private static let clientCounts = [50, 200, 500, 1_000]
+
+  private static let checkPerformance = StoreCommand(
+    "check", "perf", summary: "Check the write throughput and latency of the cluster.",
+    flags: { flags in
+      declareCheck(&flags, prefix: "/etcdctl-check-perf/")
+      flags.declare("duration", .duration, default: "60s", help: "Time for which to write")
+    }
+  ) { (values, session) async throws(CommandFailure) in
+    let (size, duration) = (try loadIndex(values), values.duration("duration"))
+    guard (.seconds(1) ... .seconds(86_400)).contains(duration) else {
+      throw CommandFailure(.badArguments, "--duration must be between 1s and 24h")
+    }
+    let rate = [150.0, 1_000, 8_000, 15_000][size]
+    let load = WriteLoad(
+      prefix: try prefix(values), clientCount: clientCounts[size],
+      putCount: Int(rate * (duration / .seconds(1))), keyBytes: 256, valueBytes: 1_024,
+      duration: duration)
+    let result = try await session.measure(load, values) { clients in await load.run(on: clients) }
+    let (lines, hasPassed) = result.verdict(expectedRate: rate)
+    session.console.write(Bytes(lines.map { $0 + "\n" }.joined()))
+    if !hasPassed { throw CommandFailure(.error, "") }
+  }
+
+  private static let checkDataScale = StoreCommand(
+    "check", "datascale", summary: "Measure the memory that the first endpoint needs for new keys.",
+    flags: { declareCheck(&$0, prefix: "/etcdctl-check-datascale/") }
+  ) { (values, session) async throws(CommandFailure) in
+    let size = try loadIndex(values)
+    let load = WriteLoad(
+      prefix: try prefix(values), clientCount: clientCounts[size],
+      putCount: [10_000, 100_000, 1_000_000, 3_000_000][size], keyBytes: 512, valueBytes: 512)
+    let (result, bytes) = try await session.measure(load, values) {
+      (clients) async throws(CommandFailure) in
+      let before = try await session.residentBytes()
+      session.console.write(
+        Bytes(
+          "Start data scale check for work load [\(load.putCount) key-value pairs, 1024 bytes per "
+            + "key-value, \(load.clientCount) concurrent clients].\n"))
+      let result = await load.run(on: clients)
+      return (result, try await session.residentBytes() - before)
+    }
+    guard result.errors.isEmpty else {
+      session.console.write(Bytes(result.errorLines.map { $0 + "\n" }.joined()))
+      throw CommandFailure(.error, "")
+    }
+    let megabytes = decimal(bytes / Double(1 << 20), digits: 2)
+    session.console.write(Bytes("PASS: Approximate system memory used : \(megabytes) MB.\n"))
+  }
+
+  private static func declareCheck(_ flags: inout FlagSet, prefix: String) {
+    flags.declare("load", .text, default: "s", help: "Workload: s, m, l or xl")
+    flags.declare("prefix", .text, default: prefix, help: "Prefix of the keys to write and delete")
+    flags.declare("auto-compact", .boolean, help: "Compact all history afterwards")
+    flags.declare("auto-defrag", .boolean, help: "Defragment each endpoint afterwards")
+  }
+
+  private static func loadIndex(_ values: FlagValues) throws(CommandFailure) -> Int {
+    guard let index = loads.firstIndex(where: { $0.contains(values.text("load")) }) else {
+      throw CommandFailure(.badFeature, "unknown load option \(values.text("load"))")
+    }
+    return index
+  }
+
+  private static func prefix(_ values: FlagValues) throws(CommandFailure) -> Bytes {
+    guard let prefix = values.givenText("prefix") else {
+      throw CommandFailure(.badArguments, "--prefix must not be empty: its keys are deleted")
+    }
+    return ArgumentText.bytes(prefix)
+  }
+}
+
+extension WriteLoad.Statistics {
+  fileprivate var errorLines: [String] {
+    guard !errors.isEmpty else { return [] }
+    return ["FAIL: too many errors"] + errors.map { "FAIL: ERROR(\($0)) -> \($1)" }.sorted()
+  }
+
+  /// Returns the report of `check perf`. `expectedRate` is in writes per second.
+  func verdict(expectedRate: Double) -> (lines: [String], hasPassed: Bool) {
+    let rate = Double(count) / elapsedSeconds
+    let throughput = "\(Int(rate.rounded())) writes/s"
+    let slowest = decimal(slowestSeconds, digits: 6) + "s"
+    let deviation = decimal(standardDeviationSeconds, digits: 6) + "s"
+    let lines =
+      errorLines + [
+        rate > 0.9 * expectedRate
+          ? "PASS: Throughput is \(throughput)" : "FAIL: Throughput too low: \(throughput)",
+        slowestSeconds <= 0.5
+          ? "PASS: Slowest request took \(slowest)" : "Slowest request took too long: \(slowest)",
+        standardDeviationSeconds <= 0.1
+          ? "PASS: Stddev is \(deviation)" : "Stddev too high: \(deviation)",
+      ]
+    let hasPassed = lines.allSatisfy { $0.hasPrefix("PASS") }
+    return (lines + [hasPassed ? "PASS" : "FAIL"], hasPassed)
+  }
+}
+
+/// Formats a number of less than 10^12 with a fixed number of digits after the point.
+private func decimal(_ number: Double, digits: Int) -> String {
+  let scale = (0..<digits).reduce(1) { scale, _ in scale * 10 }
+  let scaled = Int((abs(number) * Double(scale)).rounded())
+  return "\(number < 0 ? "-" : "")\(scaled / scale).\(String(scale + scaled % scale).dropFirst())"
+}
+
+extension CommandSession {
+  /// Runs `body` with connected clients, and then deletes the keys, also after a failure or signal.
+  fileprivate func measure<Value: Sendable>(
+    _ load: WriteLoad, _ values: FlagValues,
+    _ body: @escaping @Sendable ([StoreClient]) async throws(CommandFailure) -> Value
+  ) async throws(CommandFailure) -> Value {
+    let result = try await untilStopSignal {
+      () async throws(CommandFailure) -> Result<Value, CommandFailure> in
+      let clients = try await load.connect(self)
+      do throws(CommandFailure) {
+        let value = try await body(clients)
+        return Task.isCancelled ? .failure(CommandFailure(.cancelled)) : .success(value)
+      } catch {
+        return .failure(error)
+      }
+    }
+    var slow = configuration
+    slow.options.requestTimeout = max(slow.options.requestTimeout, .seconds(30))
+    let store = ImportPeer("cleanup", try client(slow))
+    let deleted = try await store.ask { (client) async throws(StoreError) in
+      try await client.deleteRange(DeleteRangeRequest(prefix: load.prefix))
+    }
+    let value = try result.get()
+    if values.boolean("auto-compact"), let revision = deleted.header?.revision {
+      console.write(Bytes("Compacting with revision \(revision)\n"))
+      _ = try await store.ask { (client) async throws(StoreError) in
+        try await client.compact(CompactionRequest(revision: revision, physical: true))
+      }
+      console.write(Bytes("Compacted with revision \(revision)\n"))
+    }
+    for endpoint in configuration.endpoints where values.boolean("auto-defrag") {
+      console.write(Bytes("Defragmenting \(GoText.quoted(endpoint))\n"))
+      slow.endpoints = [endpoint]
+      _ = try await ImportPeer(endpoint, try client(slow)).ask {
+        (client) async throws(StoreError) in
+        try await client.defragment()
+      }
+      console.write(Bytes("Defragmented \(GoText.quoted(endpoint))\n"))
+    }
+    return value
+  }
+
+  /// Returns the resident memory of the first endpoint, from its metrics.
+  fileprivate func residentBytes() async throws(CommandFailure) -> Double {
+    let (endpoint, metric) = (configuration.endpoints[0], "process_resident_memory_bytes")
+    let metrics: String
+    do {
+      let parsed = try StoreEndpoint(endpoint)
+      let isSecure = parsed.isSecure ?? configuration.credentials.requiresTLS
+      let tls = isSecure ? configuration.credentials.tlsSettings(protocols: ["http/1.1"]) : nil
+      let http = HTTPClient(
+        loop: console.loop, settings: ChannelSettings(tls: try tls.map { try TLSContext($0) }))
+      let host = parsed.host.contains(byte: ":") ? "[\(parsed.host)]" : parsed.host
+      let url = try URL("\(isSecure ? "https" : "http")://\(host):\(parsed.port)/metrics")
+      metrics = try await http.send("GET", url, timeout: configuration.options.requestTimeout)
+        .body.text
+    } catch {
+      throw CommandFailure(.error, "cannot read the metrics of \(endpoint): \(error)")
+    }
+    let value = metrics.split(byte: "\n").lazy.compactMap { $0.removingPrefix(metric + " ") }.first
+    guard let bytes = value.flatMap(Double.init), (0..<1e15).contains(bytes) else {
+      throw CommandFailure(.error, "\(endpoint) does not report \(metric)")
+    }
+    return bytes
+  }
+}

@@ -1,0 +1,152 @@
+import Base
+import EtcdAPI
+import EventLoop
+import Protobuf
+import StoreClient
+
+extension StoreCommand {
+  static let makeMirror = StoreCommand(
+    "make-mirror", operands: "DESTINATION",
+    summary: "Copy keys to another store, and keep copying their changes.",
+    flags: { flags in
+      flags.declare("prefix", .text, help: "Mirror only the keys with this prefix")
+      flags.declare("rev", .integer, help: "Skip the copy and mirror changes from this revision")
+      flags.declare("max-txn-ops", .integer, default: "128", help: "Most writes in a transaction")
+      flags.declare("dest-prefix", .text, help: "Replace --prefix with this in the destination")
+      flags.declare("no-dest-prefix", .boolean, help: "Remove --prefix in the destination")
+      flags.declare("dest-cacert", .text, help: "CAs of the destination's certificates")
+      flags.declare("dest-cert", .text, help: "Client certificate for the destination")
+      flags.declare("dest-key", .text, help: "Key of that certificate")
+      flags.declare(
+        "dest-insecure-transport", .boolean, default: "true",
+        help: "Allow a destination without TLS")
+      ClientConfiguration.declareUserFlags(&flags, prefix: "dest-", of: "the destination")
+    }
+  ) { (values, session) async throws(CommandFailure) in
+    try values.requireOperands(1, "make-mirror takes one destination argument")
+    let plan = try MirrorPlan(values)
+    var destination = try session.configuration.secondStore(
+      at: values.operands[0], values, prefix: "dest-", prompt: "Destination Password: ",
+      session.console)
+    if !values.boolean("dest-insecure-transport") {
+      try destination.requireTLS(flag: "dest-insecure-transport")
+    }
+    let mirror = Mirror(
+      plan, from: ImportPeer("source", try session.client()),
+      to: ImportPeer("destination", try session.client(destination)))
+    let report = session.console.loop.scheduleRepeating(every: .seconds(30)) {
+      session.console.write(Bytes("\(mirror.count)\n"))
+    }
+    defer { report.cancel() }
+    try await mirror.run(from: values.integer("rev"))
+  }
+}
+
+/// Turns the events of a source into transactions for a destination.
+struct MirrorPlan {
+  let prefix: Bytes
+  private let destinationPrefix: Bytes
+  private let operationsMax: Int64
+
+  /// A third of etcd's default request limit. A larger value gets a transaction of its own.
+  private static let transactionBytes = 512 << 10
+
+  init(_ values: FlagValues) throws(CommandFailure) {
+    let (replacement, removes) = (values.givenText("dest-prefix"), values.boolean("no-dest-prefix"))
+    if removes, replacement != nil {
+      throw CommandFailure(
+        .badArguments,
+        "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one")
+    }
+    prefix = ArgumentText.bytes(values.text("prefix"))
+    destinationPrefix = removes ? Bytes() : replacement.map(ArgumentText.bytes) ?? prefix
+    operationsMax = values.integer("max-txn-ops")
+    guard operationsMax > 0 else {
+      throw CommandFailure(.badArguments, "--max-txn-ops must be at least 1")
+    }
+  }
+
+  /// Returns one transaction for each revision. Only the limit on operations splits a revision.
+  func transactions(for events: [Event]) -> [TxnRequest] {
+    transactions(events) { previous, next, _ in previous.modRevision != next.modRevision }
+  }
+
+  /// Returns transactions that put keys of the initial copy, in any grouping.
+  func transactions(copying keys: [KeyValue]) -> [TxnRequest] {
+    transactions(keys.map { Event(kv: $0) }) { _, _, bytes in bytes > Self.transactionBytes }
+  }
+
+  /// `splits` gets two adjacent keys and the size of the transaction if it included the second.
+  private func transactions(
+    _ events: [Event], splits: (KeyValue, KeyValue, Int) -> Bool
+  ) -> [TxnRequest] {
+    var transactions: [TxnRequest] = []
+    var previous: KeyValue?
+    var bytes = 0
+    for event in events {
+      guard let kv = event.kv else { continue }
+      bytes += kv.encodedLength
+      let isFull = transactions.last?.success.count == Int(operationsMax)
+      if isFull || previous.map({ splits($0, kv, bytes) }) ?? true {
+        transactions.append(TxnRequest())
+        bytes = kv.encodedLength
+      }
+      let key = Bytes(joining: [
+        destinationPrefix, kv.key.dropFirst(min(prefix.count, kv.key.count)),
+      ])
+      transactions[transactions.count - 1].success.append(
+        RequestOp(
+          request: event.type == .delete
+            ? .deleteRange(DeleteRangeRequest(key: key))
+            : .put(PutRequest(key: key, value: kv.value))))
+      previous = kv
+    }
+    return transactions
+  }
+}
+
+/// A running `make-mirror`.
+private final class Mirror {
+  /// The number of puts and deletions that the destination has applied.
+  private(set) var count = 0
+  private let plan: MirrorPlan
+  private let source: ImportPeer
+  private let destination: ImportPeer
+
+  init(_ plan: MirrorPlan, from source: ImportPeer, to destination: ImportPeer) {
+    (self.plan, self.source, self.destination) = (plan, source, destination)
+  }
+
+  func run(from revision: Int64) async throws(CommandFailure) {
+    var request = WatchCreateRequest(prefix: plan.prefix, startRevision: revision)
+    // A watch that is up to date survives compactions and lost members.
+    request.progressNotify = true
+    // A destination that cannot be reached fails now, not at the first change.
+    _ = try await destination.ask { (client) async throws(StoreError) in
+      try await client.txn(TxnRequest())
+    }
+    let current = try await source.revision(reading: request.key)
+    if revision <= 1 {
+      try await source.readPages(of: plan.prefix, at: current) {
+        (_, page) async throws(CommandFailure) in
+        try await apply(plan.transactions(copying: page.kvs))
+      }
+      request.startRevision = current + 1
+    }
+    var batches = source.client.watch(request).makeAsyncIterator()
+    while let batch = try await source.ask({ (_) async throws(StoreError) in
+      try await batches.next()
+    }) {
+      try await apply(plan.transactions(for: batch.events))
+    }
+  }
+
+  private func apply(_ transactions: [TxnRequest]) async throws(CommandFailure) {
+    for transaction in transactions {
+      _ = try await destination.ask { (client) async throws(StoreError) in
+        try await client.txn(transaction)
+      }
+      count += transaction.success.count
+    }
+  }
+}

@@ -1,0 +1,89 @@
+import Base
+import EtcdAPI
+import StoreClient
+
+extension StoreCommand {
+  static let lock = StoreCommand(
+    "lock", operands: "NAME [-- PROGRAM ARGUMENTS...]", takesProgram: true,
+    summary: "Acquire a lock, and hold it until interrupted or while a program runs.",
+    flags: { declareTTL(&$0, default: "10") }
+  ) { (values, session) async throws(CommandFailure) in
+    let operands = values.operands + session.program
+    guard let name = operands.first else {
+      throw CommandFailure(
+        .badArguments, "lock takes a lock name argument and an optional command to execute")
+    }
+    try session.checkFormat()
+    try await LockHolder(
+      session: session, name: name, value: Bytes(), ttlSeconds: ttl(values),
+      program: Array(operands.dropFirst()), lossMessage: "session expired"
+    ).run()
+  }
+
+  static let elect = StoreCommand(
+    "elect", operands: "NAME [PROPOSAL]", summary: "Campaign in a leader election, or observe it.",
+    flags: { flags in
+      flags.declare("listen", letter: "l", .boolean, help: "Print each leader; do not campaign")
+      declareTTL(&flags, default: "60")
+    }
+  ) { (values, session) async throws(CommandFailure) in
+    try session.checkFormat()
+    switch (values.operands.count, values.boolean("listen")) {
+    case (1, true): try await session.observeElection(values.operands[0])
+    case (2, false):
+      try await LockHolder(
+        session: session, name: values.operands[0], value: ArgumentText.bytes(values.operands[1]),
+        ttlSeconds: ttl(values), program: [], lossMessage: "elect: session expired"
+      ).run()
+    case (1, false): throw CommandFailure(.badArguments, "no proposal argument but -l not set")
+    case (2, true): throw CommandFailure(.badArguments, "proposal given but -l is set")
+    default:
+      throw CommandFailure(
+        .badArguments, "elect takes one election name argument and an optional proposal argument")
+    }
+  }
+
+  private static func declareTTL(_ flags: inout FlagSet, default seconds: String) {
+    flags.declare("ttl", .integer, default: seconds, help: "TTL of the lease in seconds")
+  }
+
+  /// Like etcdctl, uses 60 seconds for a TTL that is not positive.
+  private static func ttl(_ values: FlagValues) -> Int64 {
+    values.integer("ttl") > 0 ? values.integer("ttl") : 60
+  }
+}
+
+extension CommandSession {
+  /// Prints the leader's key whenever the leader or its value changes, until a signal arrives.
+  fileprivate func observeElection(_ name: String) async throws(CommandFailure) {
+    let (client, prefix) = (try client(), Candidate.prefix(of: name))
+    try await untilStopSignal { () async throws(CommandFailure) in
+      var view = ElectionView()
+      do throws(StoreError) {
+        while !Task.isCancelled { try await follow(prefix, with: client, &view) }
+      } catch {
+        if error != .cancelled { throw CommandFailure(error) }
+      }
+    }
+  }
+
+  /// Lists the candidates and watches them. Returns if the history was compacted.
+  private func follow(
+    _ prefix: Bytes, with client: StoreClient, _ view: inout ElectionView
+  ) async throws(StoreError) {
+    func show(_ leader: KeyValue?, _ header: ResponseHeader?) {
+      // Only the table format fails, which the command has rejected.
+      if let leader { try? self.show(RangeResponse(header: header, kvs: [leader])) }
+    }
+    let list = try await client.range(RangeRequest(prefix: prefix))
+    show(view.replace(with: list.kvs), list.header)
+    let next = (list.header?.revision ?? 0) + 1
+    do throws(StoreError) {
+      for try await batch in client.watch(WatchCreateRequest(prefix: prefix, startRevision: next)) {
+        for leader in view.apply(batch.events) { show(leader, batch.header) }
+      }
+    } catch .compacted {
+      return
+    }
+  }
+}

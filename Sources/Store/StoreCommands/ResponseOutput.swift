@@ -1,0 +1,47 @@
+import Base
+import EtcdAPI
+import JSON
+import Protobuf
+
+/// A small response in each output format.
+struct ResponseOutput {
+  var simple: Bytes
+  /// The JSON object, which starts with the header.
+  var json = GoObject()
+  /// The lines that follow the header in the `fields` format.
+  var fields: [(name: String, value: String)] = []
+  fileprivate let header: ResponseHeader?
+  fileprivate let protobuf: Bytes
+
+  /// `lines` is the `simple` format without its last newline. If it is empty, nothing is printed.
+  init(_ response: some ProtobufMessage, _ header: ResponseHeader?, _ lines: String) {
+    self.header = header
+    simple = lines.isEmpty ? Bytes() : ArgumentText.bytes(lines + "\n")
+    protobuf = response.encoded
+    json.add(header: header)
+  }
+
+  /// Adds a list of names to the `json` and `fields` formats.
+  mutating func add(_ field: String, names: [String]) {
+    json.add(field.lowercased(), nonempty: names.map(JSONValue.string))
+    fields.append((field, names.map(GoText.quoted).joined(separator: " ")))
+  }
+}
+
+extension CommandSession {
+  func show(_ output: ResponseOutput) throws(CommandFailure) {
+    try emit { (out) throws(CommandFailure) in
+      switch printer.style.format {
+      case .simple: out.write(output.simple)
+      case .json: out.writeLine(goJSON: output.json.value)
+      case .fields:
+        printer.renderHeader(output.header, into: &out)
+        for (name, value) in output.fields {
+          out.writeLine("\"\(name)\" :" + (value.isEmpty ? "" : " " + value))
+        }
+      case .protobuf: out.write(output.protobuf)
+      case .table: throw printer.style.format.unsupported
+      }
+    }
+  }
+}
