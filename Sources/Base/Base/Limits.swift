@@ -6,8 +6,6 @@ public enum Limits {
   public static let transactionOperationsMax = 128
   /// etcd's `--quota-backend-bytes` default: 2 GiB.
   public static let quotaBackendBytes: UInt64 = 2 << 30
-  /// One frame between members; a larger payload is split by its sender.
-  public static let peerFrameBytesMax = 8 << 20
   /// From this length on, bytes are written to a file or a socket from their own memory, by a
   /// system call of their own. Shorter ones are copied together first: that costs less.
   public static let sharedBytesMin = 32 << 10
