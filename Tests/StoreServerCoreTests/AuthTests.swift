@@ -102,6 +102,16 @@ import Testing
     #expect(refusal.code == 9 && refusal.text.contains("certificate roles"))
   }
 
+  @Test func `do not keep a member from seeding certificate roles`() throws {
+    let cluster = try TestCluster.withUsers()
+    try cluster.kill(cluster.ids[0])
+    try cluster.node(cluster.ids[0]).configuration.certificateRoles = #"{"roles": []}"#
+    try cluster.start(cluster.ids[0])
+    cluster.pass(.seconds(8))
+    let administrator = ClientIdentity(commonName: "a", organizations: ["root"])
+    #expect(cluster.status(.put, PutRequest(key: "k"), as: administrator) == .ok)
+  }
+
   @Test func `do not stop automatic compaction`() throws {
     let cluster = try TestCluster.withUsers {
       $0.limits.autoCompaction = .periodic(retention: .seconds(1))

@@ -169,7 +169,7 @@ extension StoreMember {
     guard raft.role == .leader || own.ticksWithoutRoles > 3 * configuration.electionTicks else {
       return
     }
-    proposeOwn(.roles, .certificateRoles, document)
+    proposeOwn(.roles, .certificateRoles, document, as: keySpace.isAuthEnabled ? .store : nil)
   }
 
   /// Proposes an ordinary Compact, so that all members compact alike. It is refused where a client
