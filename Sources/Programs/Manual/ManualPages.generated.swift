@@ -586,8 +586,8 @@ keelson store snapshot status backup.db -w table
 ```
 
 `save` asks the endpoint that is furthest ahead, and needs no leader. The file gets its name only when it is whole,
-checked and durable. It holds every key with its history, every lease and the certificate roles. Secrets are in it as
-they are, so keep it as you keep the data directories. `status` reads all of it: a file that it accepts can be restored,
+checked and durable. It holds every key with its history, every lease, the certificate roles, and the users with their
+roles and password hashes. Secrets are in it as they are, so keep it as you keep the data directories. `status` reads all of it: a file that it accepts can be restored,
 though one without a checksum needs `--skip-hash-check`.
 
 ## Going back
@@ -613,7 +613,7 @@ keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
   backup lacks: so their watches end and they list anew, and none has to be restarted. `--bump-revision 0` keeps the
   history, for a store that nobody has used since. To go back a second time, to whatever file, give a larger number:
   `--in-place` refuses one that is too small, and a new directory cannot know.
-- **Leases** have their whole time again.
+- **Leases** have their whole time again, and simple tokens are invalid.
 - **The cluster gets a new id**, which follows from the backup, that number and the members' ids. Members that differ in
   these refuse each other, and those that were not restored. Where one was added later or has moved, its id no longer
   follows from flags: restore all in place, or all into new directories.
@@ -636,7 +636,7 @@ unless you `keelson hosts remove` it.
 `keelson help import` tells how to move a running etcd. Its data directories cannot be served, but a backup can be
 restored. That has no certificate roles, and without them every client
 may do everything. So `restore` asks for `--certificate-roles FILE` (`keelson help roles`) or `--certificate-roles
-none`. etcd's users, roles and alarms are left behind. A copy of etcd's `member/snap/db` has no checksum, and needs
+none`. Users, roles and whether authentication is enabled are restored; alarms are not. A copy of etcd's `member/snap/db` has no checksum, and needs
 `--skip-hash-check`.
 
 ## Limits
@@ -3045,6 +3045,34 @@ eight Ethernet frames a second (multicast, type 0x88B5), so no port has to be op
 - With `keelson up`, what passes the host or its bridge meets the first node's rules. Under `Local`, other machines are then
   served only if that node has an endpoint.
 - There is no BGP. An address outside of the nodes' networks is served where you route it, and is not announced.
+
+"""#),
+  ManualPage(topic: "locks", title: "Locks and elections", text: #"""
+# Locks and elections
+
+The store serves etcd's Lock and Election services, over gRPC and the JSON gateway.
+
+```sh
+keelson store lock backup ./run-backup.sh     # runs while it holds the lock
+keelson store elect primary host-a            # leads until it is stopped
+keelson store elect primary --listen          # prints each leader
+```
+
+Each contender has the key `NAME/LEASE`, with the lease in hexadecimal, and the oldest key holds the lock. etcdctl and the `concurrency`
+package of etcd's Go client use the same keys, so all of them exclude each other. A user needs `readwrite` on the prefix `NAME/`.
+
+A lock ends when its lease expires, and the holder may not notice in time. To protect a write in the store, put it in a transaction that
+compares the create revision of the holder's key. For anything else, pass that revision along as a fencing token.
+
+| case | result |
+|---|---|
+| the request has no lease | the store grants one for 60 seconds, which nobody renews |
+| the same lease asks again | it keeps its key and its place |
+| a waiting client cancels or disconnects | its key is deleted, unless it has become the holder; then it stays until its lease ends or it is unlocked |
+| the lease of a waiting client ends | it gets `mutex: session is expired` or `election: not leader` when its predecessor leaves |
+
+etcd reports success to a candidate whose lease has ended, which the store does not. Errors have gRPC code 2, as in etcd, except that
+Unavailable keeps code 14 so that clients try another member.
 
 """#),
   ManualPage(topic: "marathon", title: "Marathon's API", text: #"""
@@ -6362,7 +6390,8 @@ prints only the first line. `kubectl get nodes` shows the version of every node.
 after a `keelson up` every process that starts runs the installed one.
 
 The store's format only moves forward (`keelson version --store-format`). If the old program knows only an older one, the members
-stay new, and `rollback` says so. To take those back too, restore a backup from before the upgrade.
+stay new, and `rollback` says so. To take those back too, restore a backup from before the upgrade. For the same reason, etcd's
+`downgrade` commands always fail.
 
 ## Limits
 
@@ -6373,6 +6402,85 @@ stay new, and `rollback` says so. To take those back too, restore a backup from 
   other members. A write can still fail if it goes directly to that member, or if the store has only one. It may or may not have been
   stored: read the key or object before you repeat it.
 - A cluster from before the port for nodes and the pod network gets those by `keelson down` and `up`.
+
+"""#),
+  ManualPage(topic: "users", title: "Users and passwords", text: #"""
+# Users and passwords
+
+The store has etcd's users, roles and tokens. The commands work with `keelson store` and with `etcdctl`.
+
+```sh
+keelson store user add root                      # asks for the password
+keelson store user grant-role root root
+keelson store role add app
+keelson store role grant-permission app readwrite /app/ --prefix
+keelson store user add app
+keelson store user grant-role app app
+keelson store auth enable
+keelson store --user app put /app/greeting hello
+```
+
+Use TLS, because passwords and tokens are sent as they are. Users are replicated, and are part of backups and imports.
+
+## What a user may do
+
+| request | needs |
+|---|---|
+| get, watch, a transaction's compares, previous values | `read` on the whole range |
+| put, delete | `write` on the whole range |
+| renewing or revoking a lease, or putting a key with it | `write` on all keys of the lease |
+| listing leases or their keys | `read` on those keys |
+| granting a lease, status, listing alarms, reading one's own user and roles | any user |
+| compaction, snapshots, hashes, defragmentation, changes of members, alarms, users or roles | the role `root` |
+| `/health`, `/metrics`, `/version`, listing members | nothing |
+
+A change takes effect at the same point of the log on every member. Unlike etcd, the store also cancels open watches that have lost
+their permission or their token.
+
+## With certificates
+
+With `--client-cert-auth`, a client that sends no token is the user that its certificate's CN names. This also holds for the JSON
+gateway, but never for the port for nodes.
+
+Certificate roles (`keelson help roles`) stay in force, so `auth enable` does not affect the components of a cluster from `up`:
+
+| the certificate's O | without a token | with a token |
+|---|---|---|
+| `root` | everything | what the user may do |
+| another certificate role | what that role may do | what both the role and the user may do |
+| no role, or no certificate | what the user of its CN may do, or nothing | what the user may do |
+
+If Keelson's controllers use a store that has no certificate roles, `auth enable` is refused. The store recognizes them by keys below both
+`/election/` and `/registry/`. Give them certificates and apply roles first: `keelson help by-hand`.
+
+## Tokens
+
+| flag | default | effect |
+|---|---|---|
+| `--auth-token` | `simple` | or `jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m` |
+| `--auth-token-ttl` | `300` | seconds after its last use at a member until a simple token expires there |
+| `--bcrypt-cost` | `10` | each step doubles the time to check a password |
+
+Every member accepts a token, also after a restart. Give all members the same flags, and keep their clocks in sync. A token becomes
+invalid when its user's password changes, the user is deleted, or authentication is disabled. It outlasts changes of roles. A stream
+that is open does not end when its token expires.
+
+The JWT methods are `RS`, `PS`, `ES` and `HS` with 256, 384 or 512, and `EdDSA`. With only `pub-key`, the store accepts tokens of another
+issuer and issues none. Those need the claims `username` and `revision`, which is at least the revision that `auth status` printed when
+the user's password was set.
+
+Passwords are checked on separate threads, so logins do not delay other requests. With 1,024 waiting, more get `too many requests`.
+
+## Upgrading
+
+Users need store format 4. Until every member has started once with it, changes of users and roles fail with `etcdserver: not capable`.
+After the first change, older versions cannot open the data.
+
+## Limits
+
+- A password has at most 72 bytes, and the name of a user or role 1,024.
+- If you lose the password of every user with the role `root`, only a certificate with the O `root` under certificate roles can reset it.
+  A store that never had such roles takes them from `--certificate-roles FILE` at its next start.
 
 """#),
   ManualPage(topic: "volumes", title: "Volumes and configuration", text: #"""
