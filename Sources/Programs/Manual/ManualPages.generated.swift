@@ -2968,6 +2968,9 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/page/{links,sessions}/<hash>` | leased: the credentials behind a link or a session of the page, sealed by its secret | API servers | they |
 | `/allocations/<pool>/<name>` | the Service that has this address or port | API servers, the reconcilers | they |
 
+The controller manager may delete a node's `actual` keys, but the store refuses its puts to them and to the heartbeat. The
+member that receives the request checks this, so it holds once all members are upgraded.
+
 The values that `network` writes are binary, because every node reads all of them. They say nothing that
 `kubectl get services,endpointslices,nodes` does not, and one that is removed or damaged is written again.
 On a terminal or with `--pretty`, `store get` and `store watch` print them as JSON, and quote any other value that contains

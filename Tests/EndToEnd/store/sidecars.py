@@ -241,6 +241,20 @@ class Sidecars(unittest.TestCase):
         user.put("/registry/deployments/default/web", DEPLOYMENT)
         until(lambda: " acting " in standby.log() and user.entries("/registry/replicasets/"), "a ReplicaSet")
 
+    def test_the_controller_manager_may_delete_but_not_write_what_nodes_report(self):
+        pki = self.user.state / "pki/clients"
+
+        def attempt(*words, **options):
+            return self.user.store(*words, f"--cacert={pki}/../client-ca.crt", f"--cert={pki}/controller-manager-1.crt",
+                                   f"--key={pki}/controller-manager-1.key", check=False, **options)
+        for key in "/nodes/n1/actual/pods/x", "/nodes/n1/heartbeat":
+            self.assertIn("permission denied", attempt("put", key, "{}").stderr)
+            self.assertIn("permission denied", attempt("txn", input=f"\nput {key} x\n\n\n").stderr)
+        self.user.put("/nodes/n1/actual/pods/x", "{}")
+        self.assertEqual(attempt("del", "/nodes/n1/actual/pods/x").stdout, "1\n")
+        for key in "/nodes/n1/desired/pods/x", "/nodes/n1/grants/registry/secrets/actual/heartbeat":
+            self.assertEqual(attempt("put", key, "{}").stdout, "OK\n")
+
     def test_get_lists_the_readable_objects_and_warns_of_the_rest(self):
         self.user.put("/registry/deployments/default/web", DEPLOYMENT)
         self.user.put("/registry/deployments/default/j", "x")

@@ -23,6 +23,7 @@ extension StoreMember {
     _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?,
     for client: PendingWrites.Client
   ) throws(KVError) {
+    try refuseForgedReport(identity, kind, body)
     guard !isOverQuota || mayUseReserve(identity) else {
       guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
       return propose(

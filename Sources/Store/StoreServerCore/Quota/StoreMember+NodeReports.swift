@@ -1,0 +1,35 @@
+import Base
+import EtcdAPI
+import KVStore
+
+extension StoreMember {
+  /// Refuses a put by the controller manager to a key that belongs to a node.
+  ///
+  /// Its role covers all of `/nodes/`, because it writes every node's desired keys and deletes the
+  /// reports of removed nodes. The check runs before the proposal, so members of different versions
+  /// still apply the log alike.
+  func refuseForgedReport(
+    _ identity: ClientIdentity?, _ kind: Command.Kind, _ body: Bytes
+  ) throws(KVError) {
+    guard let identity, kind == .put || kind == .transaction,
+      keySpace.hasRole(identity, among: ["controller-manager"]),
+      !keySpace.hasRole(identity, among: [CertificateRoles.node])
+    else { return }
+    let isForged =
+      kind == .put
+      ? keySpace.isOwnedByNode(try RequestCheck.decode(body, as: PutRequest.self).key)
+      : putsNodeKey(try RequestCheck.decode(body, as: TxnRequest.self))
+    if isForged { throw .permissionDenied }
+  }
+
+  /// Checks both branches. The decoder bounds the depth.
+  private func putsNodeKey(_ transaction: TxnRequest) -> Bool {
+    (transaction.success + transaction.failure).contains { operation in
+      switch operation.request {
+      case .put(let put): keySpace.isOwnedByNode(put.key)
+      case .txn(let nested): putsNodeKey(nested)
+      case .range, .deleteRange, nil: false
+      }
+    }
+  }
+}
