@@ -5588,6 +5588,7 @@ The store is an ordered key-value store with revisions, replicated by Raft. It i
 |---|---|
 | reading and writing keys | `keelson help store-cli` |
 | users, roles and tokens | `keelson help users` |
+| locks and elections | `keelson help locks` |
 | the JSON gateway | `keelson help gateway` |
 | what a certificate may do | `keelson help roles` |
 | adding and replacing members | `keelson help members` |
@@ -5607,7 +5608,7 @@ keelson store serve --name m1 --data-dir /srv/m1 \
 ```
 
 Start m2 and m3 the same way, each with its own name, directory and URLs. The cluster is available once two of them run.
-The client port serves gRPC, `/health`, `/livez`, `/readyz`, `/version` and `/metrics`.
+The client port serves gRPC (with `grpc.health.v1` and 3.7's `RangeStream`), `/health`, `/livez`, `/readyz`, `/version` and `/metrics`.
 
 Each flag also has an `ETCD_*` environment variable. `--config-file` reads etcd's YAML file instead of flags and variables,
 but `--encryption-key-file` and the settings that restrict access still apply next to it. `--version` prints the etcd

@@ -14,7 +14,7 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
   }
 }
 
-/// The replicated state: keys with their history, leases, alarms, certificate roles, users, members.
+/// The replicated state: keys and their history, leases, alarms, access rules and members.
 ///
 /// A pure function of the batches that were applied. Beside it, and not replicated, stand the
 /// watches of this member's clients. Semantics are etcd's: revisions start at 1, the first write

@@ -46,7 +46,9 @@ extension ClientPort {
   }
 
   private static func isForLearners(_ method: Method, _ message: Bytes) -> Bool {
-    guard method == .range || method == .rangeStream else { return [.status, .memberList, .snapshot].contains(method) }
+    guard method == .range || method == .rangeStream else {
+      return [.status, .memberList, .snapshot].contains(method)
+    }
     return (try? RangeRequest(decoding: message).serializable) ?? false
   }
 

@@ -123,26 +123,10 @@ extension StoreMember {
       try keySpace.authorize(.administrator, identity)
       guard isUnderstood(.importing) else { return end(.unary(origin), .notCapable) }
       try proposePut(.importing, body, identity, for: .unary(origin))
-    case .authEnable: takeAuthChange(.enable, body, identity, for: origin)
-    case .authDisable: takeAuthChange(.disable, body, identity, for: origin)
-    case .authStatus: queue(.auth(.status), origin, identity)
-    case .authenticate: queue(.authenticate(try RequestCheck.decode(body)), origin, identity)
-    case .userAdd, .userChangePassword: try takePasswordChange(origin, method, identity, body)
-    case .userGet:
-      let request: AuthUserGetRequest = try RequestCheck.decode(body)
-      queue(.auth(.user(Bytes(request.name))), origin, identity)
-    case .userList: queue(.auth(.users), origin, identity)
-    case .userDelete: takeAuthChange(.deleteUser, body, identity, for: origin)
-    case .userGrantRole: takeAuthChange(.grantRole, body, identity, for: origin)
-    case .userRevokeRole: takeAuthChange(.revokeRole, body, identity, for: origin)
-    case .roleAdd: takeAuthChange(.addRole, body, identity, for: origin)
-    case .roleGet:
-      let request: AuthRoleGetRequest = try RequestCheck.decode(body)
-      queue(.auth(.role(Bytes(request.role))), origin, identity)
-    case .roleList: queue(.auth(.roles), origin, identity)
-    case .roleDelete: takeAuthChange(.deleteRole, body, identity, for: origin)
-    case .roleGrantPermission: takeAuthChange(.grantPermission, body, identity, for: origin)
-    case .roleRevokePermission: takeAuthChange(.revokePermission, body, identity, for: origin)
+    case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
+      .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet,
+      .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission:
+      try takeAuthRequest(origin, method, identity, body)
     case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
       try takeLockCall(origin, method, identity, body)
     }

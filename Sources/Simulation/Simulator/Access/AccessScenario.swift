@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 import StoreServerCore
 
-/// Users and locks under faults: no two clients hold a lock at the same time, and a permission stays
+/// Users and locks under faults: no two clients hold a lock at once, and a permission stays
 /// revoked at every member, whichever leads.
 final class AccessScenario {
   let calls: ScriptedCalls
@@ -133,7 +133,7 @@ final class AccessScenario {
 
   private func contendLater() { calls.pause(upTo: 200) { [unowned self] in contend() } }
 
-  /// Half of the clients repeat a call that timed out with the same lease, mostly at another member.
+  /// Half of the calls that time out are repeated with the same lease, mostly at another member.
   private func acquire(_ lease: Int64, expiry: Instant) {
     let method: Method = world.random.chance(Ratio(1, in: 2)) ? .lock : .campaign
     let request = LockRequest(name: Bytes(Self.queue), lease: lease)

@@ -27,7 +27,7 @@ final class ScriptedCalls {
     world.queue.plan(.script(timer: timerCount), after: delay)
   }
 
-  /// Makes a call, and cancels it after a random timeout. Code 14 means that the outcome is unknown.
+  /// Makes a call, and cancels it after a random timeout. Code 14 is an unknown outcome.
   func call(
     _ method: Method, _ request: some ProtobufMessage, as identity: ClientIdentity?,
     then completion: @escaping (EtcdStatus) -> Void

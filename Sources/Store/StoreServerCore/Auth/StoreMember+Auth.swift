@@ -14,7 +14,34 @@ extension StoreMember {
   /// The key that signs simple tokens; empty if the store has none yet.
   public var tokenSecret: Bytes { keySpace.tokenSecret }
 
-  mutating func takeAuthChange(
+  /// The methods that change something and have no password.
+  private static let authChanges: [Method: AuthChange.Kind] = [
+    .authEnable: .enable, .authDisable: .disable, .userDelete: .deleteUser,
+    .userGrantRole: .grantRole, .userRevokeRole: .revokeRole, .roleAdd: .addRole,
+    .roleDelete: .deleteRole, .roleGrantPermission: .grantPermission,
+    .roleRevokePermission: .revokePermission,
+  ]
+
+  mutating func takeAuthRequest(
+    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+  ) throws(KVError) {
+    if let kind = Self.authChanges[method] {
+      takeAuthChange(kind, body, identity, for: origin)
+    } else if method == .userAdd || method == .userChangePassword {
+      try takePasswordChange(origin, method, identity, body)
+    } else if method == .authenticate {
+      queue(.authenticate(try RequestCheck.decode(body)), origin, identity)
+    } else if method == .userGet || method == .roleGet {
+      // Both requests have only a name.
+      let name = Bytes(try RequestCheck.decode(body, as: AuthUserGetRequest.self).name)
+      queue(.auth(method == .userGet ? .user(name) : .role(name)), origin, identity)
+    } else {
+      let query: AuthQuery = method == .userList ? .users : method == .roleList ? .roles : .status
+      queue(.auth(query), origin, identity)
+    }
+  }
+
+  private mutating func takeAuthChange(
     _ kind: AuthChange.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
   ) {
     if kind == .enable, wouldLockOutComponents {
@@ -33,7 +60,7 @@ extension StoreMember {
   }
 
   /// Takes UserAdd or UserChangePassword. Both come again once the password is hashed.
-  mutating func takePasswordChange(
+  private mutating func takePasswordChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     let password: String?
