@@ -125,6 +125,7 @@ class Users(VerbCase):
         terminal, peer = pty.openpty()
         self.addCleanup(os.close, terminal)
         self.addCleanup(os.close, peer)
+        settings = termios.tcgetattr(terminal)
         process = subprocess.Popen(
             ["setsid", "--ctty", *OURS, endpoints(cluster), "put", "/app/a", "1", "--user=alice"],
             stdin=peer, stdout=peer, stderr=peer, env=ENVIRONMENT)
@@ -137,7 +138,7 @@ class Users(VerbCase):
         until(lambda: shows(b"Password: "), "the prompt")
         os.write(terminal, typed)
         self.assertEqual(process.wait(60) == 0, is_answered)
-        until(lambda: termios.tcgetattr(terminal)[3] & termios.ECHO, "the echo")
+        self.assertEqual(termios.tcgetattr(terminal), settings)
         until(lambda: shows(b"OK" if is_answered else b""), "the response")
         self.assertNotIn(b"won", shown)
 

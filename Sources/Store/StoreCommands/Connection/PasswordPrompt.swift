@@ -5,12 +5,13 @@ import Linux
 public enum PasswordPrompt {
   private static let bytesMax = 4_096
 
-  /// The shell also gets the terminal's Ctrl-C, so it restores the echo when this process cannot.
+  /// Ctrl-C ends the line instead of sending SIGINT, so that this process exits only after the
+  /// terminal's settings are restored.
   private static let script = """
     saved=$(stty -g) || exit 1
     trap 'stty "$saved"; echo >&2' EXIT
-    trap 'exit 1' INT QUIT TERM
-    stty -echo && printf %s "$1" >&2 && IFS= read -r line && printf %s "$line"
+    trap 'exit 1' HUP INT TERM
+    stty -echo -isig icanon eol '^C' && printf %s "$1" >&2 && dd bs=4096 count=1 2>/dev/null
     """
 
   /// Reads one line. On a terminal it shows `prompt` on standard error and turns off the echo.
@@ -37,8 +38,11 @@ public enum PasswordPrompt {
     var shell = ProcessSpecification("/bin/sh", ["-c", script, "sh", prompt])
     shell.descriptors = [0, pipe.writer.rawValue, 2]
     let process = try Process.spawn(shell)
-    let password = try pipe.takeReader().readToEnd()
-    return try process.wait() == .exited(code: 0) ? password : nil
+    let line = try pipe.takeReader().readToEnd()
+    guard try process.wait() == .exited(code: 0), line.array.last == UInt8(ascii: "\n") else {
+      return nil
+    }
+    return line.prefix(line.count - 1)
   }
 
   /// Reads byte by byte, because the rest of the input may belong to the command.
