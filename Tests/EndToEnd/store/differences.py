@@ -1,6 +1,7 @@
 """Where Keelson may answer otherwise than etcd 3.4 or 3.5, and why. It follows etcd 3.6.
 
-newer_etcd.py lists the auth checks that the older versions lack.
+newer_etcd.py lists the auth checks that the older versions lack. Keelson omits one check of 3.6: as in
+3.4, MemberList needs no user, so that clients can list the members before they authenticate.
 """
 
 DIFFERENCES = []

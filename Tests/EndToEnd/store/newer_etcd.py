@@ -17,7 +17,7 @@ from differential import Side
 from json_side import JSONSide, Message, Metadata
 
 ROOT_ONLY = {"Compact", "Defragment", "Hash", "HashKV", "MoveLeader", "AuthStatus"}
-ANY_USER = {"Status", "MemberList", "Alarm", "LeaseGrant", "LeaseRevoke", "LeaseKeepAlive", "LeaseTimeToLive",
+ANY_USER = {"Status", "Alarm", "LeaseGrant", "LeaseRevoke", "LeaseKeepAlive", "LeaseTimeToLive",
             "LeaseLeases"}
 DENIED = "PERMISSION_DENIED: etcdserver: permission denied"
 KeyRange = tuple[bytes, bytes]
@@ -64,7 +64,7 @@ class NewerEtcd:
         if method in ROOT_ONLY or (method == "Alarm" and request["action"]):
             yield "3.6 requires root for compaction and maintenance", self.root_error(metadata)
         if method in ANY_USER:
-            yield ("3.6 requires a user for leases, status, alarms and the member list",
+            yield ("3.6 requires a user for leases, status and alarms",
                    self.root_error(metadata).replace(DENIED, ""))
         reason = "3.6 requires permissions for the keys of a lease"
         if method == "LeaseKeepAlive":
