@@ -88,6 +88,13 @@ def revoked_watch(method, request, ours, theirs):
 
 
 @difference
+def empty_txn(method, request, ours, theirs):
+    """Keelson requires a user for every Txn; etcd only for one that names a key"""
+    return (method == "Txn" and request.get("caller") == "no token" and "'key'" not in str(request)
+            and ours.get("error", "").endswith("user name is empty"))
+
+
+@difference
 def second_grant(method, request, ours, theirs):
     """a second grant for a range replaces the first; etcd keeps both if an earlier range has the same start"""
     return request == "after a second grant" and len(theirs["perm"]) == len(ours["perm"]) + 1

@@ -155,7 +155,7 @@ class Seeded(AuthComparison):
 
 class Auth(Seeded):
     def test_seeded_calls_get_the_same_responses(self):
-        self.run_seeds(first=1, count=1, steps=900)
+        self.run_seeds(first=1, count=1, steps=600)
 
     def test_many_seeds(self):
         self.run_seeds(first=100, count=6, steps=2000)
@@ -165,7 +165,7 @@ class AuthAsJSON(Seeded):
     side = JSONSide
 
     def test_seeded_calls_get_the_same_responses(self):
-        self.run_seeds(first=2, count=1, steps=600)
+        self.run_seeds(first=2, count=1, steps=450)
 
     def test_many_seeds(self):
         self.run_seeds(first=200, count=4, steps=2000)

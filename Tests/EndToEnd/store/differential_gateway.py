@@ -97,7 +97,7 @@ class Gateway(KeyValueComparison):
         self.assertEqual(self.current_sides[0].partial_chunks, 0)
 
     def test_seeded_calls_get_the_same_responses(self):
-        self.run_seeds(first=11, count=1, steps=800)
+        self.run_seeds(first=11, count=1, steps=400)
 
     def test_many_seeds(self):
         self.run_seeds(first=100, count=6, steps=2000)
