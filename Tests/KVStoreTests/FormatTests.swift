@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import Foundation
 import KVStore
+import Protobuf
 import Testing
 
 /// A store with everything that a checkpoint holds.
@@ -54,6 +55,35 @@ private let batch = CommandBatch(
     batch.encode(into: &buffer)
     let written = try golden("batch-1.bin", buffer.take())
     #expect(try CommandBatch(decoding: written) == batch)
+  }
+
+  @Test func `users are written as ever`() throws {
+    let store = Store()
+    let permission = AuthPermission(permType: .write, key: "a", rangeEnd: "b")
+    let changes = [
+      (
+        AuthChange.Kind.addUser,
+        AuthUserAddRequest(name: "root", hashedPassword: "JDJhJA==").encoded
+      ),
+      (.grantRole, AuthUserGrantRoleRequest(user: "root", role: "root").encoded),
+      (.addRole, AuthRoleAddRequest(name: "r").encoded),
+      (.grantPermission, AuthRoleGrantPermissionRequest(name: "r", perm: permission).encoded),
+      (.enable, Bytes()),
+    ].map { AuthChange($0, request: $1, secret: "secret").encoded }
+    for change in changes { _ = try store.apply(.auth, change) }
+    _ = try golden("manifest-4.bin", store.space.checkpoint().manifest)
+
+    let users: [ClientIdentity.User] = [
+      .certificate, .token(name: "u", revision: 9), .invalidToken,
+    ]
+    var withUsers = batch
+    withUsers.commands = zip(users, changes).map { user, change in
+      let identity = ClientIdentity(commonName: "cn", organizations: [], user: user)
+      return Command(kind: .auth, origin: NodeID(1), request: 2, identity: identity, body: change)
+    }
+    var buffer = ByteBuffer()
+    withUsers.encode(into: &buffer)
+    #expect(try CommandBatch(decoding: try golden("batch-4.bin", buffer.take())) == withUsers)
   }
 
   @Test func `a manifest and a segment are written as ever`() throws {

@@ -3077,6 +3077,11 @@ compares the create revision of the holder's key. For anything else, pass that r
 etcd reports success to a candidate whose lease has ended, which the store does not. Errors have gRPC code 2, as in etcd, except that
 Unavailable keeps code 14 so that clients try another member.
 
+## Limits
+
+- As in etcd, joining a queue and each handover read all keys below `NAME/`. Keep other data out of that prefix, and queues below
+  several thousand waiters.
+
 """#),
   ManualPage(topic: "marathon", title: "Marathon's API", text: #"""
 # Marathon's API
@@ -4935,7 +4940,7 @@ files that the kill has torn. Its own image is built on the host and never colle
 # Certificate roles
 
 Who may read and write which keys of the store. With client certificates, a certificate's CN is the user and
-its O is the role. O `root` is the administrator.
+its O is the role. O `root` is the administrator. For passwords, and how they combine with these roles, see `keelson help users`.
 
 ```sh
 keelson store certificate-roles get
@@ -4943,7 +4948,7 @@ keelson store certificate-roles apply roles.json
 ```
 
 `apply` replaces all roles at once: change what `get` prints, since roles that your file lacks lose their access.
-`--certificate-roles FILE` of `keelson store serve` seeds them when a cluster is born. Without any roles every client may
+`--certificate-roles FILE` of `keelson store serve` seeds them when a cluster is born. Without any roles or passwords every client may
 read and write every key; with them a client whose O names no role may do nothing. A role is a name and permissions:
 
 ```json
