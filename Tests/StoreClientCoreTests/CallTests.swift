@@ -62,6 +62,19 @@ private let id = StoreCallID(1)
 }
 
 @Suite struct `A client's calls` {
+  @Test(arguments: [1, 2])
+  func `a write that a learner refuses goes to another endpoint, if there is one`(
+    endpoints: Int
+  ) throws {
+    var stage = ClientStage(endpoints: endpoints)
+    stage.take(.call(id, write))
+    let first = try #require(stage.opened.first)
+    stage.take(.answered(first.stream, .failure(.status(.notSupportedForLearner))))
+    let refusal = ClientCore.Report.answered(id, .put, .failure(.status(.notSupportedForLearner)))
+    #expect(stage.endpoints == (endpoints == 1 ? [] : [1]))
+    #expect(stage.reports == (endpoints == 1 ? [refusal] : []))
+  }
+
   @Test func `a read that is lost is asked of the next member, with half of the time`() throws {
     var stage = ClientStage()
     stage.take(.call(id, read))

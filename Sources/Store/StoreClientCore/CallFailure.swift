@@ -20,7 +20,7 @@ extension CallFailure {
   public var blamesMember: Bool {
     switch self {
     case .notSent, .lost, .deadline: true
-    case .status(let status): status.isUnavailable
+    case .status(let status): status.isUnavailable || status == .notSupportedForLearner
     case .credentials: false
     }
   }

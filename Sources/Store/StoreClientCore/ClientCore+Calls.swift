@@ -113,8 +113,12 @@ extension ClientCore {
     }
   }
 
-  private func verdict(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Verdict {
+  func verdict(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Verdict {
     if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .again }
+    // A learner has not processed the request, so writes are safe to repeat too.
+    if failure == .status(.notSupportedForLearner), configuration.endpointCount > 1 {
+      return .again
+    }
     return rule.verdict(on: failure)
   }
 

@@ -97,7 +97,7 @@ extension ClientCore {
     else { return }
     if let failure {
       blame(failure, since: watch.turn)
-      if case .fail(let error) = RetryRule.stream.verdict(on: failure),
+      if case .fail(let error) = verdict(.stream, on: failure),
         !reopensWithNewToken(&watch, after: failure)
       {
         watches[id] = nil
