@@ -57,7 +57,8 @@ extension StoreError {
     switch self {
     case .timedOut(let cause?):
       "No member responded (\(cause)). For a TLS error, check --cacert, --cert and --key. "
-        + "Otherwise try 'keelson store endpoint status', other --endpoints, or 'keelson status'."
+        + "Otherwise try other --endpoints or 'keelson status'. 'keelson up' or 'keelson store up' "
+        + "starts a stopped store."
     case .timedOut(nil):
       "The member took too long: it may have no leader. Try 'keelson store endpoint status'."
     case .outcomeUnknown:
@@ -65,7 +66,8 @@ extension StoreError {
     case .compacted(let oldest) where oldest > 0: "The oldest revision still kept is \(oldest)."
     case .status(.permissionDenied):
       "The roles of the user or the client certificate do not allow this. Administration needs "
-        + "the role root, and a certificate needs O=root; see 'keelson help roles'."
+        + "the role root, and a certificate needs O=root; see 'keelson help roles' and "
+        + "'keelson help users'."
     case .status(.userNameEmpty): "If authentication is enabled, add --user NAME."
     case .status(.rootUserMissing): "Create it with 'keelson store user add root'."
     case .status(.noSpace):

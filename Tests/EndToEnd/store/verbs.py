@@ -218,12 +218,14 @@ class Locks(VerbCase):
                            ("trap \"\" TERM;", lambda key: etcdctl(cluster, "del", key)),
                            ("", lambda key: cluster[0].kill())]:
             holder = self.background(
-                OURS, cluster, f"lock l --ttl 2 --command-timeout 2s -- sh -c '{trap} echo $ETCD_LOCK_KEY $$; exec sleep 600'")
-            key, pid = until(holder.said, "the lock").split()
+                OURS, cluster, f"lock l --ttl 2 --command-timeout 2s -- sh -c '{trap} sleep 600 & echo $ETCD_LOCK_KEY $$ $!; wait'")
+            key, pid, child = until(holder.said, "the lock").split()
             lose(key)
             self.assertEqual(holder.wait(60), 1)
             self.assertIn("Error: session expired", holder.said())
             self.assertFalse(os.path.exists(f"/proc/{pid}"))
+            # An orphan has no command line while it waits to be reaped.
+            until(lambda child=child: not run("cat", f"/proc/{child}/cmdline", check=False).stdout, "the child to end")
 
     def test_interrupted_waiter_removes_its_key_and_observers_agree(self):
         cluster = self.serving("a")

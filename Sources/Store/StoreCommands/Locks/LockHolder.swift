@@ -22,6 +22,10 @@ struct LockHolder {
   /// The time between SIGTERM and SIGKILL for a program whose lock is lost.
   private static let gracePeriod = Duration.seconds(2)
 
+  /// Whether the program gets its own process group, so that signals reach its children too. On a
+  /// terminal it does not, because a background group cannot read from it.
+  private let hasOwnGroup = !StandardStream.input.isTerminal
+
   private enum Input: Sendable {
     case acquired(RangeResponse)
     case failed(StoreError)
@@ -92,12 +96,13 @@ struct LockHolder {
         guard isHeld else { throw CommandFailure(.cancelled) }
         guard let child else { return }
         // The lock is held until the program has exited. If the signal fails, it has.
-        try? child.signal(signal)
+        try? hasOwnGroup ? Process.signalGroup(child.pid, signal) : child.signal(signal)
       case .failed(let error):
         guard let child else { throw failure(error) }
         if loss == nil { stop(child) }
         loss = loss ?? failure(error)
       case .programExited:
+        if loss != nil, hasOwnGroup, let child { try? Process.signalGroup(child.pid, .kill) }
         let exit = try? child?.wait()
         if let loss { throw loss }
         let status = exit?.shellCode ?? CommandFailure.Code.error.rawValue
@@ -129,6 +134,7 @@ struct LockHolder {
     specification.descriptors = [nil, 1, 2]
     // If this process is killed, nothing renews the lease.
     specification.deathSignal = .terminate
+    specification.newGroup = hasOwnGroup
     do {
       let child = try Process.spawn(specification)
       _ = try ProcessWatcher(pid: child.pid, loop: session.console.loop) {
@@ -143,7 +149,7 @@ struct LockHolder {
   private func stop(_ child: Process) {
     // Unlike the pid, the descriptor cannot refer to another process when the timer fires.
     guard let descriptor = try? ProcessDescriptor(pid: child.pid) else { return }
-    try? descriptor.signal(.terminate)
+    try? hasOwnGroup ? Process.signalGroup(child.pid, .terminate) : descriptor.signal(.terminate)
     _ = session.console.loop.schedule(after: Self.gracePeriod) { try? descriptor.signal(.kill) }
   }
 
