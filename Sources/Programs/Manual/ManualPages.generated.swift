@@ -4037,7 +4037,7 @@ leader runs programs. `Fixtures/reconcilers/files.sh` is a complete example.
 | exit status 0 | Keelson writes the actual value if it differs, or deletes the actual key |
 | any other status | the actual key stays as it is. The key is retried after 100 ms, doubling up to 30 s, or at its next change |
 
-The program is started directly, without a shell, in its own process group. A run ends when the program has exited and its
+The program inherits the environment, including `ETCDCTL_PASSWORD` if that is set. It is started directly, without a shell, in its own process group. A run ends when the program has exited and its
 standard output is closed, so redirect the output of any process that it leaves running. At the timeout, on shutdown and on loss
 of leadership the group gets SIGTERM, and SIGKILL at most one second later.
 
@@ -4050,7 +4050,7 @@ The program must be idempotent: it runs at least once for the latest state of ea
 | a restart or a new leader | `put` runs for every key, so a new program or host takes effect. Unchanged keys run last |
 | a key was deleted while no copy ran | `delete` runs, even if the key's `put` never finished |
 | another client changes or deletes an actual key | `put` runs, and restores it |
-| an actual key has no desired key | `delete` runs, and **the key is deleted**: give each reconciler its own actual prefix |
+| an actual key has no desired key | `delete` runs, and **the key is deleted**, with a warning if it was never desired |
 | a watch was compacted | the prefix is listed again, and only changed keys run |
 
 ## Flags
@@ -4084,6 +4084,9 @@ The state is under `/reconcilers/` and the percent-encoded actual prefix, such a
 | `election/LEASE` | one for each copy, with its host name and pid; the oldest leads |
 | `keys/KEY` | exists from before the key's first run until its deletion has succeeded |
 | `desired` | the desired prefix. A copy with a different one exits, because it would delete every key |
+
+A reconciler also exits if its actual prefix overlaps that of another one that has state. It cannot check that with access to only its own
+prefixes, so `certs issue` refuses overlapping certificates.
 
 ## A certificate for one reconciler
 
@@ -4147,7 +4150,7 @@ for try await change in store.watch(prefix: "/jobs/", after: revision) { print(c
 ## Limits
 
 - After the prefix, a key must be 1 to 4,096 bytes of UTF-8 without NUL. Other keys are skipped with a warning.
-- The actual prefix may not overlap `/registry/` or `/election/`, and neither prefix may overlap `/reconcilers/`.
+- The actual prefix may not overlap Keelson's own (`keelson help keys`), and neither prefix may overlap `/reconcilers/`.
 - The leader holds both prefixes in memory. A key that always changes faster than its program runs gets no actual value.
 - Only writes to the store are fenced. The programs of a paused leader keep running until it resumes. If the reconciler is killed
   with SIGKILL, its programs are killed too, but their children are not.
@@ -5782,7 +5785,7 @@ These use the same keys as etcdctl and etcd's Go client, so all of them exclude 
 until SIGINT or SIGTERM. With one, `lock` forwards those signals, waits for the program, and exits with its status.
 
 If the lease expires or the key is deleted, the command prints `session expired` and exits with 1. The program gets SIGTERM,
-and SIGKILL 2 seconds later. Another client may hold the lock by then, so guard writes with the program's variables:
+and SIGKILL 2 seconds later. So do its children, unless standard input is a terminal. Another client may hold the lock by then, so guard writes with the program's variables:
 `ETCD_LOCK_KEY` exists only while the lock is held, and `ETCD_LOCK_REV` is higher for each new holder.
 
 ## Mirrors and load tests

@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import EventLoop
 import KeelsonReconcilerCore
 import KeelsonStore
@@ -105,6 +106,13 @@ extension Store.Failure {
         .permissionDenied,
         "permission denied to \(action) \(GoText.quoted(prefix)): "
           + "'keelson help own-reconcilers' lists the permissions that a reconciler needs")
+    case .notAuthenticated(let status):
+      self.init(.permissionDenied, "\(status.text): check --user and --password")
+    case .overlapsOther(let state):
+      self.init(
+        .invalidOptions,
+        "the actual prefix overlaps that of another reconciler, so one would delete the other's "
+          + "keys: choose another one, or stop that reconciler and delete the prefix \(state.text)")
     case .boundToOtherPrefix(let desired, let key):
       self.init(
         .invalidOptions,

@@ -22,6 +22,8 @@ extension PrefixReconciler {
       return
     }
     let keys = configuration.keys
+    candidacy = .campaigning
+    guard isOverlapChecked else { return send(.txn(keys.overlapQuery), for: .overlapQuery) }
     let bind = TxnRequest(
       compare: [Compare(target: .create, key: keys.binding, targetUnion: .createRevision(0))],
       success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.desired)))],
@@ -29,12 +31,32 @@ extension PrefixReconciler {
     var request = election.campaign(identity: configuration.identity, lease: id)
     request.success.append(RequestOp(request: .txn(bind)))
     request.failure.append(RequestOp(request: .txn(bind)))
-    candidacy = .campaigning
     send(.txn(request), for: .campaign(lease: id))
+  }
+
+  /// Stops if another reconciler's actual prefix overlaps, since one would delete the other's keys.
+  mutating func overlapChecked(_ result: StoreResult) {
+    guard isRunning, !isOverlapChecked else { return }
+    candidacy = .none(retryAt: nil)
+    guard case .txn(let response) = result else {
+      // A client that is limited to its own prefixes cannot see the others.
+      isOverlapChecked = result.rejection != nil
+      if !isOverlapChecked { candidacy = .none(retryAt: now + .milliseconds(200)) }
+      return
+    }
+    isOverlapChecked = true
+    for case .range(let range)? in response.responses.map(\.response) {
+      guard let key = range.kvs.first?.key else { continue }
+      let end = key.firstOffset(from: "/reconcilers/".utf8.count) { $0 == UInt8(ascii: "/") }
+      return stop(error: .overlapsOther(state: key.prefix(end.map { $0 + 1 } ?? key.count)))
+    }
   }
 
   mutating func leaseGranted(_ result: StoreResult, sentAt: Instant) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
+      if let status = result.rejection, [.userNameEmpty, .authenticationFailed].contains(status) {
+        return stop(error: .notAuthenticated(status))
+      }
       warn("cannot get a lease", [["error", result.failureReason]])
       return lease.notGranted(now: now, random: &random)
     }

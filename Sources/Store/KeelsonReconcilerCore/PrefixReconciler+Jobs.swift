@@ -54,6 +54,9 @@ extension PrefixReconciler {
     let isMarked = entry(key, in: .markers) != nil
     jobs[key] = Job(desired: desired)
     if desired == nil, !isMarked, entry(key, in: .actual) == nil { return succeed(key) }
+    if desired == nil, !isMarked {
+      warn("deleting an actual key that was never desired", [["key", key.text]])
+    }
     if desired != nil, isMarked, !uncertainMarkers.contains(key) { return startRun(key) }
     write(
       key, if: desired == nil ? [isUnchanged(key, in: .desired, since: 0)] : [],

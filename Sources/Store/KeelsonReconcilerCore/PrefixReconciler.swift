@@ -54,6 +54,10 @@ public struct PrefixReconciler: Core {
     case permissionDenied(Access, prefix: Bytes)
     /// The store's `key` binds the actual prefix to a different desired prefix.
     case boundToOtherPrefix(desired: Bytes, key: Bytes)
+    /// The reconciler with this state prefix has an actual prefix that overlaps this one.
+    case overlapsOther(state: Bytes)
+    /// The store requires a user, or has rejected the password.
+    case notAuthenticated(EtcdStatus)
   }
 
   public enum Event: CoreEvent, Sendable {
@@ -94,6 +98,7 @@ public struct PrefixReconciler: Core {
   enum Request: Equatable {
     case grant(sentAt: Instant)
     case keepAlive(lease: Int64, sentAt: Instant)
+    case overlapQuery
     case campaign(lease: Int64)
     case list(Source)
     /// The transaction of the key's job.
@@ -118,6 +123,7 @@ public struct PrefixReconciler: Core {
   /// The time until which runs may go on without another lease renewal.
   var leaseDeadline: Instant?
   var candidacy = Candidacy.none(retryAt: nil)
+  var isOverlapChecked = false
   var term = Term.standby
   var caches: [Source: PrefixCache] = [:]
 
@@ -192,6 +198,7 @@ public struct PrefixReconciler: Core {
     switch requests.removeValue(forKey: id) {
     case .grant(let sentAt): leaseGranted(result, sentAt: sentAt)
     case .keepAlive(let lease, let sentAt): leaseRenewed(lease, result, sentAt: sentAt)
+    case .overlapQuery: overlapChecked(result)
     case .campaign(let lease): campaigned(result, lease: lease)
     case .list(let source): pageReceived(result, of: source)
     case .write(let key): writeCompleted(key, result)

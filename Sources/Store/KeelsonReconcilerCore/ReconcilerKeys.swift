@@ -1,4 +1,5 @@
 public import Base
+import EtcdAPI
 
 /// The prefixes of one reconciler.
 ///
@@ -38,19 +39,41 @@ public struct ReconcilerKeys: Sendable {
   /// The maximum length of a key without its prefix.
   public static let keyBytesMax = 4096
 
+  /// Keelson's own keys. A reconciler would delete them, because they are not desired.
+  private static let reservedPrefixes = [
+    "/reconcilers/", "/registry/", "/election/", "/nodes/", "/network/", "/cluster/",
+    "/allocations/", "/join-tokens/", "/page/",
+  ]
+
   public init(desired: String, actual: String) throws(Failure) {
     if desired.isEmpty || actual.isEmpty { throw .empty }
     if Self.overlap(desired, actual) { throw .overlapping(desired: desired, actual: actual) }
-    // A reconciler deletes every actual key that is not desired, which would destroy these.
-    let reserved =
-      [(desired, "/reconcilers/")]
-      + ["/reconcilers/", "/registry/", "/election/"].map { (actual, $0) }
+    let reserved = [(desired, "/reconcilers/")] + Self.reservedPrefixes.map { (actual, $0) }
     for (prefix, other) in reserved where Self.overlap(prefix, other) {
       throw .reserved(prefix, overlaps: other)
     }
     self.desired = Bytes(desired)
     self.actual = Bytes(actual)
-    state = Bytes("/reconcilers/\(actual.utf8.map(Self.percentEncoded).joined())/")
+    state = Self.state(of: self.actual)
+  }
+
+  private static func state(of actual: Bytes) -> Bytes {
+    Bytes("/reconcilers/\(actual.array.map(percentEncoded).joined())/")
+  }
+
+  /// Reads a key of each reconciler whose actual prefix is a part or an extension of this one.
+  var overlapQuery: TxnRequest {
+    let encoded = state.prefix(state.count - 1)
+    let extensions = [
+      (encoded, state), (KeyRanges.end(ofPrefix: state), KeyRanges.end(ofPrefix: encoded)),
+    ]
+    // A transaction has at most 128 operations by default.
+    let parts = (1..<min(actual.count, 127)).map { Self.state(of: actual.prefix($0)) }
+    let ranges = extensions + parts.map { ($0, KeyRanges.end(ofPrefix: $0)) }
+    return TxnRequest(
+      success: ranges.map { key, end in
+        RequestOp(request: .range(RangeRequest(key: key, rangeEnd: end, limit: 1, keysOnly: true)))
+      })
   }
 
   var binding: Bytes { Bytes(joining: [state, "desired"]) }

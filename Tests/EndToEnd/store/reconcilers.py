@@ -274,6 +274,9 @@ class Programs(Reconcilers):
             (["--actual=/a/", "--", "cat"], "neither may be empty"),
             (["--desired=/d/", "--actual=/d/a/", "--", "cat"], "overlap"),
             (["--desired=/d/", "--actual=/registry/", "--", "cat"], "which Keelson uses"),
+            (["--desired=/d/", "--actual=/nodes/", "--", "cat"], "which Keelson uses"),
+            (["--desired=/d/", "--actual=/a/sub/", "--", "cat"], "delete the prefix /reconcilers/%2Fa%2F/"),
+            (["--desired=/d/", "--actual=/a", "--", "cat"], "delete the prefix /reconcilers/%2Fa%2F/"),
             (["--desired=/d/", "--actual=/\udcff", "--", "cat"], "UTF-8"),
             (PREFIXES, "no program"),
             ([*PREFIXES, "cat"], "must follow --"),
@@ -302,13 +305,22 @@ class Etcd(Reconcilers):
         self.await_actual(values | {b"k1": b"changed"})
 
     def test_it_works_as_a_user_with_the_documented_permissions(self):
-        self.use(self.serving("e1", program=("etcd", "--bcrypt-cost=4")))
+        for name, program in [("etcd", ["etcd"]), ("keelson", [KEELSON, "store", "serve"])]:
+            with self.subTest(name):
+                self.use(self.serving(name, program=(*program, "--bcrypt-cost=4")))
+                self.reconcile_as_a_user()
+
+    def reconcile_as_a_user(self):
         self.desire({b"k": b"v"})
         for command in ["user add root:r", "user grant-role root root", "user add u:p", "role add own",
                         "user grant-role u own", "role grant-permission own --prefix read /d/",
                         "role grant-permission own --prefix readwrite /a/",
                         f"role grant-permission own --prefix readwrite {STATE.decode()}", "auth enable"]:
             etcdctl(self.members, *command.split())
+        for login, message in [([], "user name is empty"), (["--user=u:wrong"], "authentication failed")]:
+            done = run(KEELSON, "reconcile", endpoints(self.members), *login, *PREFIXES, "--", "cat", check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(message, done.stderr)
         self.reconcile("cat", ETCDCTL_USER="u:p")
         until(lambda: etcdctl(self.members, "--user=root:r", "get", "/a/k").stdout == "/a/k\nv\n", "the actual value")
 
@@ -335,6 +347,7 @@ class Certificates(Reconcilers):
         self.assertEqual(denied.returncode, 1)
         self.assertIn("permission denied to write", denied.stderr)
         for arguments, message in [(("files", *other, "--out", limited), "exists with other permissions"),
+                                   (("inner", "--desired=/d/", "--actual=/a/b/", "--out", limited), "overlaps /a/"),
                                    (("other", *other, "--out", cluster), "client.json of another client")]:
             self.assertIn(message, self.keelson(cluster, "certs", "issue", *arguments, check=False).stderr)
 

@@ -112,6 +112,19 @@ private struct ReconcilerCertificate {
         "the role \(role) exists with other permissions",
         advice: "choose another name, or remove the role first: see keelson help roles")
     }
+    for other in roles {
+      guard let name = other["name"]?.string, name.hasPrefix(bytes: "reconciler:") else { continue }
+      let written = (other["permissions"]?.array ?? []).filter { $0["access"] != "read" }
+      // Copies of one reconciler may have a certificate each, so equal prefixes are allowed.
+      for prefix in written.compactMap({ $0["key"]?.string }).map({ Bytes($0) })
+      where prefix != keys.actual
+        && (prefix.hasPrefix(keys.actual) || keys.actual.hasPrefix(prefix))
+      {
+        throw CommandError(
+          "--actual overlaps \(prefix.text) of the role \(name), so one would delete the other's keys",
+          advice: "choose another prefix, or remove that role first: see keelson help roles")
+      }
+    }
     let updated: JSONValue = ["roles": .array(roles + [wanted])]
     _ = try await client.applyCertificateRoles(document: Bytes(updated.text(.indented) + "\n"))
   }
