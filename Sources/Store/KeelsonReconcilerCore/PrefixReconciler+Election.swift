@@ -54,11 +54,9 @@ extension PrefixReconciler {
 
   mutating func leaseGranted(_ result: StoreResult, sentAt: Instant) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
-      if let status = result.rejection, [.userNameEmpty, .authenticationFailed].contains(status) {
-        return stop(error: .notAuthenticated(status))
-      }
       warn("cannot get a lease", [["error", result.failureReason]])
-      return lease.notGranted(now: now, random: &random)
+      lease.notGranted(now: now, random: &random)
+      return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
     lease.granted(response.id, now: sentAt)
     extendDeadline(from: sentAt)

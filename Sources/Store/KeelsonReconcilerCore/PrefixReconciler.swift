@@ -232,6 +232,9 @@ public struct PrefixReconciler: Core {
 
   /// Stops if the store denied access. A copy that cannot work must not keep the leadership.
   mutating func stopIfDenied(_ status: EtcdStatus?, to action: Failure.Access, _ prefix: Bytes) {
+    if let status, status == .userNameEmpty || status == .authenticationFailed {
+      return stop(error: .notAuthenticated(status))
+    }
     guard status?.code == EtcdStatus.permissionDenied.code else { return }
     stop(error: .permissionDenied(action, prefix: prefix))
   }
