@@ -79,7 +79,7 @@ struct BenchPlan {
     try StoreCluster.with(contender, members: members, folder: folder) { cluster in
       let subject = Subject(
         name: contender.name, endpoints: cluster.endpoints, workload: workload,
-        token: try workload.prepare(cluster.endpoints[0]))
+        token: try workload.prepare(cluster.endpoints))
       return try phases(subject, pids: cluster.pids)
     }
   }

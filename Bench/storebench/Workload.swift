@@ -15,9 +15,10 @@ enum Workload: String {
   case auth
 
   /// Prepares a new cluster. Returns the token that clients must send, if any.
-  func prepare(_ endpoint: SocketAddress) throws -> Bytes? {
-    guard self == .auth else { return nil }
-    let connection = try CallConnection(to: endpoint, loop: try EventLoop())
+  func prepare(_ endpoints: [SocketAddress]) throws -> Bytes? {
+    guard self == .auth, let endpoint = endpoints.first else { return nil }
+    let loop = try EventLoop()
+    let connection = try CallConnection(to: endpoint, loop: loop)
     defer { connection.close() }
     for name in ["root", "bench"] {
       _ = try connection.ask(.roleAdd, AuthRoleAddRequest(name: name))
@@ -31,8 +32,13 @@ enum Workload: String {
     _ = try connection.ask(.authEnable, AuthEnableRequest())
     let response = try connection.ask(
       .authenticate, AuthenticateRequest(name: "bench", password: "bench"))
-    guard (try? connection.ask(.range, RangeRequest(key: "0"))) == nil else {
-      throw BenchError.refused("a read without a token succeeded after auth was enabled")
+    // A linearizable read also makes each member apply the changes above before the load starts.
+    for endpoint in endpoints {
+      let other = try CallConnection(to: endpoint, loop: loop)
+      defer { other.close() }
+      guard (try? other.ask(.range, RangeRequest(key: "0"))) == nil else {
+        throw BenchError.refused("a read without a token succeeded after auth was enabled")
+      }
     }
     return Bytes(try AuthenticateResponse(decoding: response).token)
   }
