@@ -269,14 +269,15 @@ class Programs(Reconcilers):
         self.assertGreater(copy.metric("lists_total"), lists)
 
     def test_invalid_arguments_are_refused(self):
-        self.client.call("Put", {"key": STATE + b"desired", "value": b"/other/"})
+        for state in STATE, b"/reconcilers/%2Fb%2Fc%2F/":
+            self.client.call("Put", {"key": state + b"desired", "value": b"/other/"})
         for arguments, message in [
             (["--actual=/a/", "--", "cat"], "neither may be empty"),
             (["--desired=/d/", "--actual=/d/a/", "--", "cat"], "overlap"),
             (["--desired=/d/", "--actual=/registry/", "--", "cat"], "which Keelson uses"),
             (["--desired=/d/", "--actual=/nodes/", "--", "cat"], "which Keelson uses"),
             (["--desired=/d/", "--actual=/a/sub/", "--", "cat"], "delete the prefix /reconcilers/%2Fa%2F/"),
-            (["--desired=/d/", "--actual=/a", "--", "cat"], "delete the prefix /reconcilers/%2Fa%2F/"),
+            (["--desired=/d/", "--actual=/b/", "--", "cat"], "delete the prefix /reconcilers/%2Fb%2Fc%2F/"),
             (["--desired=/d/", "--actual=/\udcff", "--", "cat"], "UTF-8"),
             (PREFIXES, "no program"),
             ([*PREFIXES, "cat"], "must follow --"),
