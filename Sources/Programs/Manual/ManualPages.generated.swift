@@ -2000,8 +2000,14 @@ Debian's 3.4.23 is the cheaper etcd at puts, and 3.5.1 at reads. `--etcd A,B --m
 --rounds 11` compares with the better of the two: on a slower day Keelson took 0.123 of its CPU for a put (32.4 against
 262.9), and 0.106 for a linearizable read (12.2 against 115.1). From run to run these ratios move by a tenth.
 
-`--workloads plain,gateway,auth` repeats the comparison for the JSON gateway (HTTP/1.1, one keep-alive connection per client)
-and for gRPC calls with the simple token of a user who is not root. Each workload gets a new cluster.
+`--workloads gateway,auth` repeats the comparison for the JSON gateway (HTTP/1.1, one keep-alive connection per client) and for gRPC
+calls with the simple token of a user who is not root. With `--members 3 --clients 128 --reads read-lin --rounds 3 --window 2s`,
+beside etcd 3.4.23:
+
+| workload | CPU per put | CPU per linearizable read |
+|---|---|---|
+| gateway | 60.3 (etcd 478.3) | 40.9 (426.9) |
+| authenticated | 47.6 (474.6) | 14.7 (202.7) |
 
 `storebench --parts large` gives one member a million keys with values of 256 bytes, and `--etcd A,B` names several
 programs. Keelson's column is of a later run on the same machine, in which the lists had a thread of their own:
