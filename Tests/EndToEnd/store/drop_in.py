@@ -379,6 +379,8 @@ class WALDirectory(DropInCase):
         a = self.alone("--wal-dir=log")
         etcdctl([a], "put", "k", "saved")
         store([a], "snapshot", "save", "backup")
+        shutil.copytree("a", "copy", symlinks=True)
+        self.assertIn("log is in use by a running member", verify("copy").stderr)
         etcdctl([a], "put", "k", "later")
         shutil.rmtree("log")
         until(lambda: a.log().count("serving") == 2, "the repair")

@@ -35,10 +35,13 @@ public struct Verification: Sendable {
       let lock = try Self.lock(path)
       defer { extendLifetime(lock) }
       let encryption = try KeyFile.read(values.text("encryption-key-file"))
-      let disk = ReadOnlyDisk(path, walParent: try Self.walParent(of: path, values))
-      try check(path, on: disk, encryption)
-    } catch .inUse {
-      errors.append("\(path) is in use by a running member. Stop the member first.")
+      // A copy of a data directory links to the log of the original, which may be running.
+      let walParent = try Self.walParent(of: path, values)
+      let walLock = try Self.lock(walParent)
+      defer { extendLifetime(walLock) }
+      try check(path, on: ReadOnlyDisk(path, walParent: walParent), encryption)
+    } catch .inUse(let directory) {
+      errors.append("\(directory) is in use by a running member. Stop the member first.")
     } catch {
       errors.append(error.description)
     }
