@@ -125,7 +125,8 @@ extension ClientPort {
     var made = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
-    if namesUser(made) { made.user = .certificate }
+    // No certificate may pass for the store itself, which needs no user.
+    if namesUser(made) || made == .store { made.user = .certificate }
     identities[certificate] = made
     return made
   }

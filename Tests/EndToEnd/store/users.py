@@ -143,7 +143,7 @@ class Certificates(UsersCase):
                 "-out", f"{name}.crt", "-keyout", f"{name}.key", *options)
         issue("ca", "/CN=ca")
         for name, subject in [("server", "/CN=server"), ("cn-root", "/CN=root"), ("o-root", "/O=root/CN=admin"),
-                              ("n1", "/O=node/CN=n1")]:
+                              ("n1", "/O=node/CN=n1"), ("no-cn", "/O=root")]:
             issue(name, subject, "-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "subjectAltName=IP:127.0.0.1")
         member = self.member("a")
         member.client, self.nodes = (url.replace("http", "https") for url in (member.client, free_url()))
@@ -162,6 +162,7 @@ class Certificates(UsersCase):
         url = self.secure("--client-cert-auth")
         self.assertEqual(put(url, certificate="cn-root"), "ok")
         self.assertEqual(put(url, certificate="o-root"), "permission denied")
+        self.assertEqual(put(url, certificate="no-cn"), "permission denied")
         self.assertEqual(put(self.nodes, certificate="cn-root"), "user name is empty")
 
     def test_certificate_roles_need_no_token_and_limit_one(self):
