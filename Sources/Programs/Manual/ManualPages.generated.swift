@@ -5782,7 +5782,7 @@ an expired token by itself, except one given with `--auth-jwt-token`.
 ## Locks and elections
 
 ```sh
-keelson store lock migration --ttl 10 -- ./migrate.sh
+keelson store lock migration --ttl 10 ./migrate.sh
 keelson store elect primary host-1
 keelson store elect --listen primary
 ```
@@ -6435,7 +6435,7 @@ keelson store role grant-permission app readwrite /app/ --prefix
 keelson store user add app
 keelson store user grant-role app app
 keelson store auth enable
-keelson store --user app put /app/greeting hello
+keelson store put /app/greeting hello --user app
 ```
 
 Use TLS, because passwords and tokens are sent as they are. Users are replicated, and are part of backups and imports.
