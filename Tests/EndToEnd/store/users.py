@@ -162,7 +162,7 @@ class Certificates(UsersCase):
         url = self.secure("--client-cert-auth")
         self.assertEqual(put(url, certificate="cn-root"), "ok")
         self.assertEqual(put(url, certificate="o-root"), "permission denied")
-        self.assertEqual(put(url, certificate="no-cn"), "permission denied")
+        self.assertEqual(put(url, certificate="no-cn"), "user name is empty")
         self.assertEqual(put(self.nodes, certificate="cn-root"), "user name is empty")
 
     def test_certificate_roles_need_no_token_and_limit_one(self):
