@@ -6408,7 +6408,7 @@ prints only the first line. `kubectl get nodes` shows the version of every node.
 after a `keelson up` every process that starts runs the installed one.
 
 The store's format only moves forward (`keelson version --store-format`). If the old program knows only an older one, the members
-stay new, and `rollback` says so. To take those back too, restore a backup from before the upgrade. For the same reason, etcd's
+stay new, and `rollback` says so. Format 4 counts only once a user or role was added (`keelson help users`). To take those back too, restore a backup from before the upgrade. For the same reason, etcd's
 `downgrade` commands always fail.
 
 ## Limits

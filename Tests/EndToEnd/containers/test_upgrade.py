@@ -126,6 +126,13 @@ class InPlace(unittest.TestCase):
         self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
         self.keelson("status")
 
+    def test_members_go_back_only_to_a_program_that_knows_their_users(self):
+        self.install(lab.KEELSON)
+        self.keelson("upgrade", "apply")
+        self.keelson("store", "role", "add", "readers")
+        self.keelson("upgrade", "rollback")
+        self.assertEqual(self.programs()["members"], {self.program if OLD else f"{self.cluster.folder}/previous/keelson"})
+
     def test_no_write_times_out_while_members_are_replaced(self):
         def write(_):
             # An API server of the first release closes idle and new connections when it stops.

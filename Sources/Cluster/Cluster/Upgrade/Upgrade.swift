@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
+import EtcdAPI
 import EventLoop
 import Linux
 import StoreClient
@@ -125,6 +126,24 @@ struct Upgrade {
     return changes.count
   }
 
+  /// Whether a program can open the members' data. Format 4 is written only once users are used.
+  private func canReadStore(_ program: Program) async -> Bool {
+    let format = program.storeFormat
+    guard format < StoreConfiguration.newestFormat else { return true }
+    guard format >= 3,
+      let client = try? StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    else { return false }
+    let isUnused: Bool
+    do throws(StoreError) {
+      isUnused = try await client.auth(AuthStatusRequest()).authRevision == 1
+    } catch {
+      // A member that has not been upgraded yet lacks the call, and prevents the use of users.
+      if case .status(let status) = error { isUnused = status.code == 12 } else { isUnused = false }
+    }
+    await client.close()
+    return isUnused
+  }
+
   /// Goes back to what ran before the last upgrade, nodes first. Returns false where the members
   /// stay, since the earlier program does not know their format.
   func rollBack() async throws -> Bool {
@@ -133,8 +152,7 @@ struct Upgrade {
       .takeLock()
     let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
     try await check([])
-    let takesMembers =
-      plan.members.isEmpty || previous.program.storeFormat >= StoreConfiguration.newestFormat
+    let takesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
     let present = try files.table()
     // Add-ons may have been enabled or disabled since the upgrade.
     let addOns = present.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
