@@ -146,3 +146,13 @@ public enum Resolver {
     return addresses[..<Int(outcome)].map { SocketAddress(SocketAddress($0).host, port: port) }
   }
 }
+
+extension ResolveError: CustomStringConvertible {
+  /// The reason for the failure, without the host name.
+  public var description: String {
+    switch self {
+    case .failed(_, let reason): reason
+    case .system(_, let cause): cause.description
+    }
+  }
+}

@@ -103,7 +103,8 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     if let failure {
       // A conflict only says that the cache was behind.
       let level: LogLevel = failure.status == 409 ? .debug : .warn
-      logger.log(level, "write request failed", ["subject": subject, "error": failure])
+      logger.log(
+        level, "write request to the API server failed", ["subject": subject, "error": failure])
     }
     decisions.planEnded(for: subject, failure: failure)
     if schedule.end(subject, hasFailed: failure != nil, now: Machine.now()) { wake() }

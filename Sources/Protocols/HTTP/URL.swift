@@ -112,3 +112,17 @@ extension URL: CustomStringConvertible {
     "\(scheme)://\(authority)\(path)" + (query.map { "?" + $0 } ?? "")
   }
 }
+
+extension URLError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .missingScheme: "the URL must start with a scheme such as https://"
+    case .missingHost: "the host is missing"
+    case .badHost: "the host is not a valid host name or IP address"
+    case .badPort: "the port number is invalid"
+    case .hasUserInformation: "a user name or password in the URL is not supported"
+    case .badCharacter(let offset):
+      "character \(offset + 1) is a space, a control character or not ASCII; percent-encode it"
+    }
+  }
+}

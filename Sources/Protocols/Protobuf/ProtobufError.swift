@@ -19,3 +19,20 @@ public enum ProtobufError: Error, Hashable, Sendable {
   /// Messages or groups lie deeper in each other than `ProtobufReader.depthMax`.
   case tooDeep(offset: Int)
 }
+
+extension ProtobufError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .truncated(let offset): "the protobuf message is truncated at byte \(offset)"
+    case .badVarint(let offset): "the protobuf integer at byte \(offset) exceeds 64 bits"
+    case .badTag(let offset): "invalid protobuf field tag at byte \(offset)"
+    case .badWireType(let type, let offset): "invalid protobuf wire type \(type) at byte \(offset)"
+    case .unexpectedWireType(let type, let field):
+      "protobuf field \(field) has the wrong wire type (\(type))"
+    case .lengthOutOfRange(let length, let offset):
+      "the field length \(length) at byte \(offset) exceeds the size of the protobuf message"
+    case .invalidUTF8(let field): "protobuf field \(field) is not valid UTF-8"
+    case .tooDeep(let offset): "protobuf messages are nested too deeply at byte \(offset)"
+    }
+  }
+}

@@ -380,7 +380,7 @@ public class Channel {
     guard !settings.allowedPeerNames.isEmpty else { return nil }
     let name = session?.peer?.commonName ?? ""
     if settings.allowedPeerNames.contains(exactly: name) { return nil }
-    return .protocolFailure(reason: "the peer's CN \"\(name)\" is not allowed")
+    return .protocolFailure(reason: "the peer's certificate CN \"\(name)\" is not allowed")
   }
 
   private func becomeOpen() {

@@ -54,11 +54,30 @@ extension HTTPClientError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .unreachable(let error): error.description
-    case .unsupportedScheme(let scheme): "TLS is not configured for \(scheme)"
+    case .unsupportedScheme(let scheme):
+      scheme == "https"
+        ? "cannot use an https URL because TLS is not configured for this client"
+        : "unsupported URL scheme \"\(scheme)\"; use http or https"
     case .broken(let error): "the server sent an invalid HTTP/1.1 response: \(error)"
     case .cutShort(let reason): "the response was truncated: \(reason)"
     case .bodyTooLarge(let bytesMax): "the response is larger than \(bytesMax) bytes"
     case .timedOut: "timed out waiting for a response"
+    }
+  }
+}
+
+extension GRPCCallError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .status(let status):
+      "the server returned gRPC status \(status.code)\(status.message.isEmpty ? "" : ": ")"
+        + status.message
+    case .unreachable(let error): error.description
+    case .notProcessed: "the server did not process the request"
+    case .lost(let loss): "the request was interrupted: \(loss)"
+    case .deadlineExceeded(wasSent: true): "timed out waiting for a response"
+    case .deadlineExceeded(wasSent: false): "timed out before the request was sent"
+    case .cancelled: "the request was canceled"
     }
   }
 }

@@ -77,3 +77,12 @@ public struct ByteReader {
     return try readBytes(Int(length))
   }
 }
+
+extension ByteReaderError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .truncated(let offset, _): "unexpected end of data at byte \(offset)"
+    case .varintTooLong(let offset): "the integer at byte \(offset) exceeds 64 bits"
+    }
+  }
+}

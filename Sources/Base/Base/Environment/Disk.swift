@@ -75,3 +75,13 @@ public protocol Disk: AnyObject {
   /// Runs operations at once. Blocks.
   func perform(_ operations: [DiskOperation]) throws(DiskError)
 }
+
+extension DiskError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .noSpace(let path): "\(path.text): no space left on device"
+    case .notFound(let path): "\(path.text): no such file or directory"
+    case .failed(let path, let number): "\(path.text): file operation failed with errno \(number)"
+    }
+  }
+}

@@ -35,7 +35,8 @@ final class TokenCheck {
   ) {
     guard let token = fields["authorization"].flatMap({ Self.token(in: $0.text) }), !token.isEmpty
     else {
-      let advice = "run `kubectl create token` and send `Authorization: Bearer TOKEN`"
+      let advice =
+        "run 'kubectl create token SERVICEACCOUNT' and send 'Authorization: Bearer TOKEN'"
       return act(.failure(APIFailure("this request requires a token; \(advice)", status: 401)))
     }
     let claim = Claim(token: token, rights: rights)

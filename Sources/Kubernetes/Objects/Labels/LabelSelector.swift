@@ -180,3 +180,18 @@ extension LabelSelector: CustomStringConvertible {
     (requirements ?? []).map(\.description).joined(separator: ",")
   }
 }
+
+extension LabelSelectorError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .wrongType(let path):
+      path.isEmpty ? "the selector must be an object" : "\(path) is missing or has the wrong type"
+    case .unknownOperator(let name, let path):
+      "\(path) must be In, NotIn, Exists or DoesNotExist, not \"\(name)\""
+    case .valuesRequired(let path): "\(path) must not be empty if the operator is In or NotIn"
+    case .valuesForbidden(let path):
+      "\(path) must be empty if the operator is Exists or DoesNotExist"
+    case .text(let text): text
+    }
+  }
+}

@@ -14,3 +14,16 @@ public enum HPACKError: Error, Equatable, Sendable {
   /// nothing.
   case listTooLarge
 }
+
+extension HPACKError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .truncated: "the header block is truncated"
+    case .integerTooLarge: "an integer in the header block is too large"
+    case .badIndex(let index): "header table index \(index) does not exist"
+    case .badHuffman: "a header has an invalid Huffman encoding"
+    case .badTableSize(let size): "invalid update of the header table size to \(size)"
+    case .listTooLarge: "the headers exceed the size limit"
+    }
+  }
+}

@@ -78,3 +78,19 @@ public struct HTTP1Limits: Equatable, Sendable {
 
   public init() {}
 }
+
+extension HTTP1Error: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .badStartLine: "the first line is not an HTTP request line or status line"
+    case .badVersion: "the HTTP version must be 1.0 or 1.1"
+    case .badField: "a header is malformed"
+    case .headTooLarge: "the headers exceed the size limit"
+    case .badLength: "Content-Length is invalid, repeated or combined with Transfer-Encoding"
+    case .unsupportedCoding: "Transfer-Encoding must be chunked"
+    case .badChunk: "the chunked encoding of the body is malformed"
+    case .badHost: "the request must have exactly one Host header"
+    case .truncated: "the connection was closed before the message was complete"
+    }
+  }
+}

@@ -77,3 +77,29 @@ public enum HTTP2Abuse: Equatable, Sendable {
   /// Stream errors without end.
   case streamErrors
 }
+
+extension HTTP2ConnectionError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .badPreface: "the peer did not send a valid HTTP/2 connection preface"
+    case .frameTooLarge(let bytes): "a frame of \(bytes) bytes exceeds the maximum frame size"
+    case .badFrameSize(let type, let bytes):
+      "a frame of type \(type) has an invalid length of \(bytes) bytes"
+    case .badStream(let type, let stream):
+      "a frame of type \(type) is not allowed on stream \(stream)"
+    case .badPadding(let stream): "a frame on stream \(stream) has invalid padding"
+    case .brokenHeaderBlock(let stream): "header frames are out of order on stream \(stream)"
+    case .compression(let error): "cannot decode the headers: \(error)"
+    case .badSetting(let identifier, let value):
+      "HTTP/2 setting \(identifier) has the invalid value \(value)"
+    case .zeroIncrement: "the peer sent a WINDOW_UPDATE frame with an increment of 0"
+    case .flowControl: "the peer violated the flow control limits of the connection"
+    case .unexpectedPush: "the peer sent a PUSH_PROMISE frame, but server push is disabled"
+    case .abuse(.rapidReset): "the peer opened and immediately reset too many streams"
+    case .abuse(.controlFlood): "the peer sent too many control frames"
+    case .abuse(.headerFlood): "the peer sent a header block with too many frames or bytes"
+    case .abuse(.outputFlood): "the peer is not reading the responses to its control frames"
+    case .abuse(.streamErrors): "the peer caused too many stream errors"
+    }
+  }
+}

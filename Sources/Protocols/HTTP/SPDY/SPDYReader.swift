@@ -86,3 +86,14 @@ public struct SPDYReader: Sendable {
     return (0..<4).reduce(0) { $0 << 8 | UInt32(bytes[4 * index + $1]) }
   }
 }
+
+extension SPDYError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .otherVersion: "unsupported SPDY version"
+    case .controlFrameTooLarge: "a SPDY control frame exceeds the size limit"
+    case .frameTooShort: "a SPDY frame is too short"
+    case .compression(let error): "cannot decompress the SPDY headers: \(error)"
+    }
+  }
+}

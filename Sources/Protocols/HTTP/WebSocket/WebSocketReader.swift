@@ -98,3 +98,15 @@ public struct WebSocketReader: Sendable {
     return kind
   }
 }
+
+extension WebSocketError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .wrongMasking: "client frames must be masked and server frames must not be masked"
+    case .unknownKind: "the frame uses an unsupported opcode or extension"
+    case .badControlFrame: "a control frame is fragmented or longer than 125 bytes"
+    case .badFragment: "message fragments are out of order"
+    case .tooLarge: "the message exceeds the size limit"
+    }
+  }
+}

@@ -295,7 +295,7 @@ public final class HTTPServer {
         socket, from: peer, settings, number: number, server: self)
     } catch {
       figures.connectionsRefused += 1
-      logger.warn("connection refused", ["peer": peer, "reason": "\(error)"])
+      logger.warn("failed to set up an incoming connection", ["peer": peer, "reason": "\(error)"])
       return
     }
     figures.connectionsAccepted += 1
