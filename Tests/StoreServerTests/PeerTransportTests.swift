@@ -160,7 +160,7 @@ import Testing
     let first = try End("a", of: cluster, loop: loop)
     let stranger = try End("b", of: cluster, loop: loop, token: "other")
     Self.wait(loop, "both complain") {
-      first.lines.contains("rejected a peer connection: otherCluster")
+      first.lines.contains("rejected a peer connection: the peer belongs to another cluster")
         && stranger.lines.contains("the peer belongs to another cluster")
     }
     #expect(first.events.isEmpty && stranger.events.isEmpty)

@@ -48,7 +48,8 @@ extension StoreError: CustomStringConvertible {
     case .leaseExpired: EtcdStatus.leaseNotFound.text
     case .malformedResponse(let error): "the response is not a valid etcd message: \(error)"
     case .endpoint(let error): error.description
-    case .credentials(let path, let reason): "open \(path): \(reason)"
+    case .credentials(let path, let reason):
+      path.isEmpty ? "cannot set up TLS: \(reason)" : "open \(path): \(reason)"
     case .cancelled: "context canceled"
     }
   }

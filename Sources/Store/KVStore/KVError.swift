@@ -66,7 +66,7 @@ extension KVError {
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")
     case .malformedCertificateRoles(let error):
-      EtcdStatus(code: 3, text: "certificate roles: \(error)")
+      EtcdStatus(code: 3, text: "invalid certificate roles: \(error)")
     }
   }
 }

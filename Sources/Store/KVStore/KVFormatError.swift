@@ -76,3 +76,23 @@ struct FormatReader {
     }
   }
 }
+
+extension KVFormatError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .wrongMagic: "the data does not start with the expected header"
+    case .unknownVersion(let version):
+      "format version \(version) is not supported by this version of Keelson"
+    case .unknownKind(let kind): "unknown record type \(kind)"
+    case .invalidFlags(let flags): "a record has an invalid flags value (\(flags))"
+    case .trailingBytes(let count): "\(count) unexpected bytes follow the data"
+    case .outOfRange(let value, let offset): "the value \(value) at byte \(offset) is out of range"
+    case .truncated(let offset): "the data is truncated at byte \(offset)"
+    case .checksumMismatch: "the data does not match its checksum"
+    case .wrongSegment: "the contents of a segment file do not match its name"
+    case .inconsistentRecord(let offset):
+      "the record at byte \(offset) is inconsistent with the rest of the data"
+    case .certificateRoles(let error): "invalid certificate roles: \(error)"
+    }
+  }
+}

@@ -77,7 +77,7 @@ final class ProgramRun {
     case .success:
       reader = nil
       completeIfDone()
-    case .failure(let error): abort("cannot read the output: \(error)")
+    case .failure(let error): abort("cannot read the program's output: \(error)")
     }
   }
 

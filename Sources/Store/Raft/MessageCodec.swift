@@ -236,3 +236,18 @@ public enum MessageCodec {
     }
   }
 }
+
+extension MessageCodecError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .reader: "the message is truncated or contains a malformed integer"
+    case .unknownVersion(let version): "unsupported message version \(version)"
+    case .unknownKind(let kind): "unknown message type \(kind)"
+    case .unknownEntryKind(let kind): "unknown log entry type \(kind)"
+    case .badFlag(let value): "a boolean field must be 0 or 1, but is \(value)"
+    case .outOfRange(let value): "the term, index or count \(value) is out of range"
+    case .badConfiguration: "the cluster membership in the message is invalid"
+    case .trailingBytes(let count): "\(count) unexpected bytes follow the message"
+    }
+  }
+}

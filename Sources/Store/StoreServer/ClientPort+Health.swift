@@ -50,7 +50,8 @@ extension ClientPort {
       let service = try HealthCheckRequest(decoding: message).service
       return service.isEmpty || service == "etcdserverpb.KV"
     } catch {
-      server?.sendStatus(GRPCStatus(.invalidArgument, "\(error)"), on: stream)
+      server?.sendStatus(
+        GRPCStatus(.invalidArgument, "invalid health check request: \(error)"), on: stream)
       return nil
     }
   }

@@ -133,7 +133,8 @@ final class StoreServer: PeerTransportDelegate {
     else { return }
     let update = "member update \(configuration.name) --peer-urls \(own.joined(separator: ","))"
     logger.warn(
-      "this member's peer URLs differ from those in the member list",
+      "this member's peer URLs differ from those in the member list; run the command shown to "
+        + "update the list",
       ["known": known.joined(separator: ","), "unless-done": "keelson store \(update)"])
   }
 
@@ -276,7 +277,9 @@ final class StoreServer: PeerTransportDelegate {
       logger.warn("alarm CORRUPT: a member has damaged data and is being repaired", ["peer": peer])
     case .hashMismatch(let peer, let revision):
       metrics.peerCorruptions.increment()
-      logger.error("a member has a different key-value hash", ["peer": peer, "revision": revision])
+      logger.error(
+        "possible data corruption: a peer's key-value hash differs from this member's",
+        ["peer": peer, "revision": revision])
     case .malformedFrame(let peer, let error):
       logger.warn("received a malformed peer message", ["peer": peer, "error": "\(error)"])
     }
@@ -409,7 +412,8 @@ final class StoreServer: PeerTransportDelegate {
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
     case .rolledBack(let had, let has):
       logger.error(
-        "refused: the data directory is outdated and lacks writes that this member acknowledged",
+        "cannot use the data directory: it is outdated and lacks writes that this member "
+          + "acknowledged",
         ["acknowledged": had, "log-ends": has])
       return rebuild()
     case .diverged(let revision):
@@ -437,7 +441,8 @@ final class StoreServer: PeerTransportDelegate {
       try affiliation.write(in: configuration.dataDirectory, named: Rebuild.marker)
       finish(.rebuild)
     } catch {
-      logger.error(StartError.replacement(of: configuration.name), ["error": error])
+      let advice = StartError.replacement(of: configuration.name)
+      logger.error("stopped: cannot mark this member for a rebuild. \(advice)", ["error": error])
       finish(.exit(code: 1))
     }
   }

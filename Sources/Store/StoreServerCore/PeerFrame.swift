@@ -270,3 +270,17 @@ public enum PeerFrameError: Error, Equatable {
   case message(MessageCodecError)
   case commands(KVFormatError)
 }
+
+extension PeerFrameError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .unknownVersion(let version):
+      "unsupported message version \(version); the peer may run a newer Keelson version"
+    case .unknownKind(let kind):
+      "unknown message type \(kind); the peer may run a newer Keelson version"
+    case .malformed: "the message is truncated or has an invalid field"
+    case .message(let error): "invalid Raft message: \(error)"
+    case .commands(let error): "invalid data in the message: \(error)"
+    }
+  }
+}

@@ -26,3 +26,14 @@ public enum WALError: Error, Equatable {
     case gap
   }
 }
+
+extension WALError.Damage: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .missingSegment: "the file is missing"
+    case .segmentHeader: "invalid file header"
+    case .batch: "corrupt or truncated log entries"
+    case .gap: "log entries are missing"
+    }
+  }
+}

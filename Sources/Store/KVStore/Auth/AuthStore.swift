@@ -180,7 +180,8 @@ public enum AuthRefusal: Error, Hashable, Sendable {
     case .permissionNotGranted: .permissionNotGranted
     case .invalidManagement: .invalidAuthManagement
     case .nameTooLong:
-      EtcdStatus(code: 3, text: "auth: a name may have at most \(AuthStore.nameBytesMax) bytes")
+      EtcdStatus(
+        code: 3, text: "auth: a user or role name must be at most \(AuthStore.nameBytesMax) bytes")
     case .invalidPasswordHash:
       EtcdStatus(code: 3, text: "auth: hashedPassword must be a bcrypt hash in base64")
     case .notEnabled: .authNotEnabled

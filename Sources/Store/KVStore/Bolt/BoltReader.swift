@@ -158,3 +158,13 @@ extension Bytes {
     (0..<width).reduce(0) { $0 | UInt64(self[offset + $1]) << UInt64(8 * $1) }
   }
 }
+
+extension BoltError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .notBolt: "the file is not a bbolt database"
+    case .truncated(let page): "the file is truncated or unreadable at page \(page)"
+    case .damaged(let page): "the file is damaged at page \(page)"
+    }
+  }
+}

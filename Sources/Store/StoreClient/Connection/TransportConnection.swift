@@ -209,8 +209,8 @@ extension CallFailure {
 extension DialError {
   fileprivate var text: String {
     switch self {
-    case .unresolved(.failed(let host, let reason)): "\(host): \(reason)"
-    case .unresolved(.system(let host, let error)): "\(host): \(error)"
+    case .unresolved(.failed(let host, let reason)): "cannot resolve \(host): \(reason)"
+    case .unresolved(.system(let host, let error)): "cannot resolve \(host): \(error)"
     case .channel(.system(let error)): error.description
     case .channel(.crypto(let error)): "\(error)"
     case .closed(_, let reason): reason.text
@@ -234,7 +234,7 @@ extension ChannelLoss {
 extension ChannelCloseReason {
   fileprivate var text: String {
     switch self {
-    case .local: "closed"
+    case .local: "closed by the client"
     case .peer: "closed by the server"
     case .connection(let error): error.description
     case .connectTimedOut: "connection timed out"

@@ -183,7 +183,7 @@ extension CommandSession {
     }
     let value = metrics.split(byte: "\n").lazy.compactMap { $0.removingPrefix(metric + " ") }.first
     guard let bytes = value.flatMap(Double.init), (0..<1e15).contains(bytes) else {
-      throw CommandFailure(.error, "\(endpoint) does not report \(metric)")
+      throw CommandFailure(.error, "\(endpoint) does not report the metric \(metric)")
     }
     return bytes
   }

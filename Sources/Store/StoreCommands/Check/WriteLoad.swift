@@ -62,7 +62,7 @@ struct WriteLoad: Sendable {
       }
       guard response.kvs.isEmpty else {
         throw CommandFailure(
-          .invalidInput, "prefix \(GoText.quoted(prefix)) has keys",
+          .invalidInput, "the test prefix \(GoText.quoted(prefix)) already contains keys",
           hint: "Choose another --prefix, or delete them with 'keelson store del --prefix'.")
       }
     }

@@ -72,7 +72,8 @@ struct ServiceDiscovery {
       }
     }
     throw CommandFailure(
-      .error, "cannot look up \(name): \(reason)", hint: "Use --endpoints instead.")
+      .error, "cannot look up the DNS SRV records of \(name): \(reason)",
+      hint: "Use --endpoints instead.")
   }
 
   /// Blocks the thread, which has nothing else to do before the endpoints are known.

@@ -142,7 +142,7 @@ struct LockHolder {
       }
       return child
     } catch {
-      throw CommandFailure(.error, "command \(program[0]): \(error)")
+      throw CommandFailure(.error, "cannot run \(program[0]): \(error)")
     }
   }
 

@@ -59,7 +59,8 @@ struct AuthOptions: Equatable, Sendable {
       guard pair.count == 2, ["sign-method", "pub-key", "priv-key", "ttl"].contains(pair[0]),
         options.updateValue(pair[1], forKey: pair[0]) == nil
       else {
-        throw Self.invalid("\(part): expected sign-method, pub-key, priv-key or ttl, each once")
+        throw Self.invalid(
+          "invalid or repeated option \"\(part)\": expected sign-method, pub-key, priv-key or ttl")
       }
     }
     guard let algorithm = options["sign-method"].flatMap(SignatureAlgorithm.init) else {

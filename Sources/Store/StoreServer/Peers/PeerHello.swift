@@ -86,3 +86,16 @@ public struct PeerHello: Equatable, Sendable {
     return members.contains(from) && from != local ? .accepted : .unknownMember
   }
 }
+
+extension PeerHello.Verdict: CustomStringConvertible {
+  /// The verdict as the accepting member logs it.
+  public var description: String {
+    switch self {
+    case .accepted: "the peer is a member of this cluster"
+    case .otherCluster: "the peer belongs to another cluster"
+    case .otherMember: "the peer expected a different member at this address"
+    case .unknownMember: "the peer is not in the member list"
+    case .removed: "the peer was removed from the cluster"
+    }
+  }
+}

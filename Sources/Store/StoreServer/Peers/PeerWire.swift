@@ -97,3 +97,18 @@ public struct PeerWireReader: Sendable {
     (0..<4).reduce(0) { $0 | UInt32(bytes[offset + $1]) << (8 * UInt32($1)) }
   }
 }
+
+extension PeerWireError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .tooLong(let bytes):
+      "the message length of \(bytes) bytes exceeds the limit; the sender may not be a store "
+        + "member, or only one side uses TLS"
+    case .checksumMismatch: "the message does not match its checksum"
+    case .badMagic: "the sender is not a Keelson store member"
+    case .unknownVersion(let version):
+      "the sender uses peer protocol version \(version), which this member does not support"
+    case .malformedHello: "the handshake message is malformed"
+    }
+  }
+}

@@ -97,7 +97,7 @@ struct AccessOptions {
         guard isLocal, isDefault || urls.contains(where: \.isSecure) else {
           throw .unusable(spelling(flag), reason: "\(reason); use https, or remove this setting")
         }
-        warnings.append("\(reason), despite \(spelling(flag))")
+        warnings.append("\(reason), although \(spelling(flag)) is set")
       }
     }
     return warnings

@@ -110,7 +110,7 @@ extension ConfigurationError: CustomStringConvertible {
     case .compactionRetention(let fault):
       "error parsing CompactionRetention: \(fault)"
     case .incompleteTLS(let missing, let because):
-      "--\(missing) is required: \(because)"
+      "--\(missing) is required because \(because)"
     case .plainNodePort(let url):
       "--listen-node-urls \(url): expected https, because nodes authenticate with certificates"
     case .file(let path, let reason):

@@ -66,7 +66,7 @@ extension StartError {
       "cannot join the cluster: no member in --initial-cluster is responding: "
         + troubles.joined(separator: "; ")
     case .notAdded(let name, let urls):
-      "the cluster has no member at \(urls). Add it first: "
+      "cannot join the cluster: no member has the peer URLs \(urls). Add this member first: "
         + "keelson store member add \(name) --peer-urls \(urls)"
     case .alreadyBootstrapped(let name):
       "member has already been bootstrapped, and its data directory is empty. "
@@ -96,7 +96,7 @@ extension StartError {
     case .rolesInvalid(let path, let error):
       "--certificate-roles \(path) is not a valid certificate roles file: \(error)"
     case .keyFile(let path, let fault): "--encryption-key-file \(path): \(fault)"
-    case .tls(let error): "TLS: \(Self.text(of: error))"
+    case .tls(let error): "cannot set up TLS: \(Self.text(of: error))"
     case .member(let error, let directory): Self.text(of: error, directory)
     case .system(let what, let error): "\(what): \(error)"
     }

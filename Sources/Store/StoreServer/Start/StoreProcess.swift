@@ -33,10 +33,12 @@ public enum StoreProcess {
 
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
-    let path = try system("restart") { () throws(Errno) in try Machine.executablePath() }
+    let path = try system("cannot restart the process") { () throws(Errno) in
+      try Machine.executablePath()
+    }
     // An upgrade may have deleted the file since the process started.
     let program = Files.exists(path) ? path : "/proc/self/exe"
-    throw .system("restart", Process.become([program] + arguments))
+    throw .system("cannot restart the process", Process.become([program] + arguments))
   }
 
   /// How long the end of the process waits for a reader of its log.
@@ -45,28 +47,28 @@ public enum StoreProcess {
   private static func serve(
     _ configuration: StoreConfiguration
   ) throws(StartError) -> StoreServer.Ending {
-    let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
+    let loop = try system("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
-    let signals = try system("signals") { () throws(Errno) in
+    let signals = try system("cannot handle signals") { () throws(Errno) in
       // Before any thread starts, or that thread takes them.
       try SignalSource([.terminate, .interrupt], loop: loop) { shell.leave($0) }
     }
     defer { signals.close() }
     // What waits before and after the member's life does so here, where no client is heard.
-    let aside = try system("event loop") { () throws(Errno) in try EventLoop() }
-    let log = try system("threads") { () throws(Errno) in
+    let aside = try system("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
+    let log = try system("cannot start a thread") { () throws(Errno) in
       try QueuedLog { configuration.log.write($0) }
     }
     defer { drain(log, on: aside) }
     let logger = configuration.log.logger(sink: log.add)
     raiseOpenFilesLimit(logger)
     logWarnings(of: configuration, logger)
-    let workers = try system("threads") { () throws(Errno) in try WorkerPool() }
+    let workers = try system("cannot start a thread") { () throws(Errno) in try WorkerPool() }
     // Before its own port is open: members that begin together then do not wait for each other.
     let admitted = try admit(configuration, workers, logger, on: aside)
 
     // Ports first: whoever holds them may hold the data directory, too.
-    let clients = try system("threads") { () throws(Errno) in
+    let clients = try system("cannot start a thread") { () throws(Errno) in
       try ClientPort(loop: loop, configuration: configuration, logger: logger)
     }
     let listeners = Listeners(configuration)
