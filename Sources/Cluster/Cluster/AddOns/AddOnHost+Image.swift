@@ -19,7 +19,7 @@ extension AddOnHost {
       throw CommandError(
         "the add-on \(addOn.name) requires a node on this host with the container runtime "
           + "and Service networking",
-        advice: "run as root: keelson up --runtime containers")
+        advice: "run as root: 'keelson up --runtime containers'")
     }
     let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"
     let missing = addOn.packedPrograms.filter { Process.find($0.name, path: searchPath) == nil }

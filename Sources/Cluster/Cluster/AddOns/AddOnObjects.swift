@@ -39,7 +39,7 @@ struct AddOnObjects {
       try await api.apply(object, at: address.path, manager: "keelson-addon")
     } catch {
       throw CommandError(
-        "\(address): \(error)", advice: "fix the error, then run the command again")
+        "cannot apply \(address): \(error)", advice: "fix the error, then run the command again")
     }
   }
 
@@ -113,7 +113,7 @@ struct AddOnObjects {
     if try await wait(for: address, until: { $0 == nil }) { return }
     throw CommandError(
       "timed out waiting for \(address) to be deleted",
-      advice: "see \(address.whyCommand), then run the command again")
+      advice: "run '\(address.whyCommand)' to find the cause, then run the command again")
   }
 
   private func hasObjects(definition: JSONValue) async throws -> Bool {

@@ -43,7 +43,7 @@ extension AddOnSession {
       guard try await session(for: other).isEnabled() else { continue }
       throw CommandError(
         "the add-on \(other.name) depends on \(addOn.name)",
-        advice: "run keelson addon disable \(other.name) first")
+        advice: "run 'keelson addon disable \(other.name)' first")
     }
   }
 

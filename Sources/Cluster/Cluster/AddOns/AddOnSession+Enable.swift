@@ -52,7 +52,7 @@ extension AddOnSession {
     guard try supervisor?.runs(try Machine.executablePath()) == true else {
       throw CommandError(
         "the cluster is running a different version of Keelson",
-        advice: "run keelson upgrade apply first")
+        advice: "run 'keelson upgrade apply' first")
     }
   }
 

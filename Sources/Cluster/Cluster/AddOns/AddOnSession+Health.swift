@@ -36,7 +36,7 @@ extension AddOnSession {
     if try await objects.wait(for: address, until: { address.trouble(of: $0) == nil }) { return }
     guard let trouble = try await trouble(of: address) else { return }
     throw CommandError(
-      "\(addOn.name) is not healthy: \(trouble)", advice: "see \(address.whyCommand)")
+      "\(addOn.name) is not healthy: \(trouble)", advice: "run '\(address.whyCommand)' for details")
   }
 
   /// Waits until a Service accepts connections. The proxy adds a pod only after it is ready.
@@ -51,7 +51,8 @@ extension AddOnSession {
     let client = HTTPClient(loop: loop, settings: ChannelSettings())
     try await loop.awaiting(within: objects.timeLeft, every: .milliseconds(100)) {
       CommandError(
-        "\(addOn.name) is not healthy: cannot connect to \(address)", advice: "see keelson status")
+        "\(addOn.name) is not healthy: cannot connect to \(address)",
+        advice: "run 'keelson status' for details")
     } _: { () -> Bool? in
       do throws(HTTPClientError) {
         _ = try await client.send("GET", url, timeout: .seconds(1))
@@ -86,7 +87,7 @@ extension AddOnSession {
       let answer = try await objects.api.send("GET", path, timeout: .seconds(3))
       return answer.status == .ok ? nil : "\(path) returned HTTP \(answer.status.rawValue)"
     } catch {
-      return "\(path): \(error)"
+      return "the health check at \(path) failed: \(error)"
     }
   }
 
@@ -108,7 +109,7 @@ extension AddOnSession {
       let answer = try await client.send("GET", URL(url), timeout: .seconds(3))
       return answer.status == .ok ? nil : "\(url) returned HTTP \(answer.status.rawValue)"
     } catch {
-      return "\(url): \(error)"
+      return "the health check at \(url) failed: \(error)"
     }
   }
 }

@@ -25,7 +25,7 @@ public struct AddOnSession {
     try host.plan.requireControlPlane()
     guard try ClusterProcesses(folder: host.folder).isSupervised() else {
       throw CommandError(
-        "the cluster is not running on this host", advice: "start it with keelson up")
+        "the cluster is not running on this host", advice: "start it with 'keelson up'")
     }
     let api = try APIClient(kubeconfig: host.folder.kubeconfig, loop: loop)
     objects = AddOnObjects(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
@@ -62,7 +62,7 @@ public struct AddOnSession {
       throw CommandError(
         "the add-on \(addOn.name) is installed on the host \(record.host)",
         advice: "run this command on that host; if the host is permanently lost, "
-          + "first run keelson hosts remove \(record.host)")
+          + "first run 'keelson hosts remove \(record.host)'")
     }
     return record
   }

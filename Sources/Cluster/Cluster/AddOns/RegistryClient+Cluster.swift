@@ -16,7 +16,7 @@ extension RegistryClient {
     let secret = try await api.get(AddOn.registrySecret.path)
     guard let password = secret?["data"]?["password"]?.string.flatMap(Base64.decode) else {
       throw CommandError(
-        "the registry add-on is not enabled", advice: "run keelson addon enable registry")
+        "the registry add-on is not enabled", advice: "run 'keelson addon enable registry'")
     }
     try self.init(tls: plan.registryAccess(in: folder), password: password.text, loop: loop)
   }

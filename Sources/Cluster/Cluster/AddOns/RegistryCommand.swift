@@ -52,7 +52,7 @@ extension Command {
       } catch {
         complain(
           "Error: \(error)\n  -> this command runs only in the registry pod; "
-            + "use keelson addon enable registry")
+            + "use 'keelson addon enable registry'")
         return 1
       }
     }

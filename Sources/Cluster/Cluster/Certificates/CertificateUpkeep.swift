@@ -100,7 +100,7 @@ struct CertificateUpkeep {
     guard foundsAuthorities else {
       throw CommandError(
         "\(folder.certificate(door.authority)) and its key are missing",
-        advice: "restore them from a backup, or run keelson up to create a new CA")
+        advice: "restore them from a backup, or run 'keelson up' to create a new CA")
     }
     outcome.founded.append(door)
     outcome.made += 1

@@ -84,7 +84,7 @@ struct HostUpkeep {
       guard try await store.replace(authoritiesOf: revision, with: next) else {
         throw CommandError(
           "another host changed the CAs at the same time",
-          advice: "check the current state with keelson certs")
+          advice: "check the current state with 'keelson certs'")
       }
       try next.keep(in: folder)
       _ = try await run()

@@ -50,7 +50,10 @@ private struct ReconcilerCertificate {
     let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
     guard values.operands.count == 1, let name = values.operands.first,
       (1...50).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains)
-    else { throw BadFlag("expected one name of at most 50 lowercase letters, digits and hyphens") }
+    else {
+      throw BadFlag(
+        "expected one reconciler name of at most 50 lowercase letters, digits and hyphens")
+    }
     let (desired, actual) = (values.text("desired"), values.text("actual"))
     do {
       keys = try ReconcilerKeys(desired: desired, actual: actual)
@@ -102,7 +105,7 @@ private struct ReconcilerCertificate {
       throw CommandError(
         "the store has no certificate roles (access rules for client certificates), so the "
           + "new certificate would have full access",
-        advice: "keelson store certificate-roles apply \(cluster.rolesFile)")
+        advice: "run 'keelson store certificate-roles apply \(cluster.rolesFile)'")
     }
     let permissions = [
       (keys.desired, "read"), (keys.actual, "readwrite"), (keys.state, "readwrite"),
@@ -117,7 +120,7 @@ private struct ReconcilerCertificate {
       // Replacing the role would change the access of certificates that are in use.
       throw CommandError(
         "the role \(role) already exists with different permissions",
-        advice: "choose another name, or remove the role first: see keelson help roles")
+        advice: "choose another name, or remove the role first: see 'keelson help roles'")
     }
     for other in roles {
       guard let name = other["name"]?.string, name.hasPrefix(bytes: "reconciler:") else { continue }
@@ -128,9 +131,10 @@ private struct ReconcilerCertificate {
         && (prefix.hasPrefix(keys.actual) || keys.actual.hasPrefix(prefix))
       {
         throw CommandError(
-          "--actual overlaps \(prefix.text) of the role \(name), "
+          "the key prefix in --actual overlaps the key prefix \(prefix.text) "
+            + "of the store role \(name), "
             + "so the reconcilers would delete each other's keys",
-          advice: "choose another prefix, or remove that role first: see keelson help roles")
+          advice: "choose another prefix, or remove that role first: see 'keelson help roles'")
       }
     }
     let updated: JSONValue = ["roles": .array(roles + [wanted])]

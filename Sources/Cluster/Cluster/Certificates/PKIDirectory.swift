@@ -70,7 +70,7 @@ struct PKIDirectory {
     do {
       try Files.rename(source, to: target)
     } catch {
-      throw CommandError("\(target): \(error)")
+      throw CommandError("cannot replace \(target): \(error)")
     }
   }
 
@@ -91,7 +91,7 @@ struct PKIDirectory {
     do {
       return try decode(bytes)
     } catch {
-      throw CommandError("\(path): \(error)", advice: advice)
+      throw CommandError("cannot parse \(path): \(error)", advice: advice)
     }
   }
 
@@ -100,7 +100,7 @@ struct PKIDirectory {
       return try Files.read(path)
     } catch {
       if error == .notFound { return nil }
-      throw CommandError("\(path): \(error)")
+      throw CommandError("cannot read \(path): \(error)")
     }
   }
 
@@ -109,7 +109,7 @@ struct PKIDirectory {
       try Files.makeFolders(Files.folder(of: path))
       try Files.replace(path, with: try encode(), mode: mode)
     } catch {
-      throw CommandError("\(path): \(error)")
+      throw CommandError("cannot write \(path): \(error)")
     }
   }
 }

@@ -25,7 +25,7 @@ struct TrustDomainAuthorities {
     let paths = [files.cluster.certificate(door.authority), files.cluster.key(door.authority)]
     let advice =
       "restore the file from a backup, or delete \(door.authority).crt and "
-      + "\(door.authority).key and run keelson up to create a new CA"
+      + "\(door.authority).key and run 'keelson up' to create a new CA"
     guard paths.contains(where: Files.exists) else { return nil }
     var trusted = try files.certificates(door.authority, ifDamaged: advice)
     guard !trusted.isEmpty, let key = try files.key(door.authority, ifDamaged: advice) else {

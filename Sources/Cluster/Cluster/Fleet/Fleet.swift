@@ -22,7 +22,7 @@ struct Fleet {
   /// Reads the inventory at `path`, and the files that it names, which lie beside it.
   init(inventory path: String) throws {
     func read(_ file: String) throws -> Bytes {
-      do { return try Files.read(file) } catch { throw BadFlag("\(file): \(error)") }
+      do { return try Files.read(file) } catch { throw BadFlag("cannot read \(file): \(error)") }
     }
     let base = Files.folder(of: try absolutePath(path))
     func local(_ file: String) -> String {
@@ -80,8 +80,8 @@ struct Fleet {
       }
       if !onlyTelling, host.entry.host.roles.isServer, failed.count > failedBefore {
         throw CommandError(
-          "skipping the remaining hosts because the store or control plane host "
-            + "\(host.name) failed")
+          "skipping the remaining hosts because the operation failed on "
+            + "\(host.name), which is a store or control plane host")
       }
     }
   }

@@ -19,7 +19,7 @@ extension Command {
       runCommand(flags, arguments) { values in
         onLoop { _ in
           guard values.operands.count == 1 else {
-            throw BadFlag("expected one inventory file; see keelson help fleet for an example")
+            throw BadFlag("expected one inventory file; see 'keelson help fleet' for an example")
           }
           var fleet = try Fleet(inventory: values.operands[0])
           try fleet.run(onlyTelling: name == "plan")

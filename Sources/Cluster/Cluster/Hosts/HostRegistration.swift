@@ -13,8 +13,9 @@ struct HostRegistration {
   let loop: EventLoop
 
   /// The error for a host that is no longer part of the cluster and must not run.
-  struct Rejected: Error {
+  struct Rejected: Error, CustomStringConvertible {
     let message: String
+    var description: String { message }
   }
 
   /// Registers the host again if the store has lost its record, and returns true in that case.

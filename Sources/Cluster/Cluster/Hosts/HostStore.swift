@@ -178,7 +178,7 @@ struct HostStore {
       let authorities = SharedAuthorities(try? JSONValue(parsing: entry.value))
     else {
       throw CommandError(
-        "the store contains no CAs", advice: "run keelson up on the first host to upload its CAs")
+        "the store contains no CAs", advice: "run 'keelson up' on the first host to upload its CAs")
     }
     return (authorities, entry.modRevision)
   }

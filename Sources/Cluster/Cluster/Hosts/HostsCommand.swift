@@ -51,7 +51,7 @@ extension Command {
       guard try plan.requireMembership().host.name != name else {
         throw CommandError(
           "cannot remove \(name): it is the local host",
-          advice: "run keelson reset to remove this host")
+          advice: "run 'keelson reset' to remove this host")
       }
       try plan.requireControlPlane()
       let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
@@ -64,7 +64,7 @@ extension Command {
       if !values.boolean("force"), try await store.hasHeartbeat(name) {
         throw CommandError(
           "\(name) is still running, or stopped only a few seconds ago",
-          advice: "run keelson reset on that host, or use --force")
+          advice: "run 'keelson reset' on that host, or use --force")
       }
       if let host = roster[name] { try await store.remove(host) }
       say("host \(name) removed")

@@ -111,7 +111,7 @@ extension ClusterPlan {
     guard let membership else {
       throw CommandError(
         "this command requires a multi-host cluster, but this is a single-host cluster",
-        advice: "create a multi-host cluster with keelson init; see keelson help hosts")
+        advice: "create a multi-host cluster with 'keelson init'; see 'keelson help hosts'")
     }
     return membership
   }
@@ -121,7 +121,7 @@ extension ClusterPlan {
     if isStoreOnly {
       throw CommandError(
         "this command requires a control plane, but this host has only a store",
-        advice: "run keelson up to add a control plane")
+        advice: "run 'keelson up' to add a control plane")
     }
     let names = others(with: .controlPlane).map(\.name).joined(separator: ", ")
     throw CommandError(

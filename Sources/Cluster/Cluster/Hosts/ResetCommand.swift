@@ -74,7 +74,8 @@ private struct Departure {
   /// Returns this host's record; nil where the cluster has removed it already.
   private func check() async throws -> Host? {
     guard let own = plan.membership?.host else {
-      throw CommandError("the cluster has no other host")
+      throw CommandError(
+        "this host runs a single-host cluster, so a reset would delete the cluster")
     }
     let store = try store()
     let roster = try await store.closing {

@@ -39,7 +39,7 @@ struct ClusterFiles {
     do {
       return try ProcessTable(decoding: try Files.read(path))
     } catch {
-      throw CommandError("\(path): \(error)")
+      throw CommandError("cannot read \(path): \(error)")
     }
   }
 

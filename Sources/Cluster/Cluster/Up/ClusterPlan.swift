@@ -92,9 +92,16 @@ public struct ClusterPlan: Hashable, Sendable {
     }
   }
 
-  enum Failure: Error, Hashable {
+  enum Failure: Error, Hashable, CustomStringConvertible {
     case notJSON(String)
     case invalid(field: String)
+
+    var description: String {
+      switch self {
+      case .notJSON(let reason): "invalid JSON: \(reason)"
+      case .invalid(let field): "the field \"\(field)\" is missing or invalid"
+      }
+    }
   }
 
   static let membersMax = 5
@@ -261,7 +268,7 @@ public struct ClusterPlan: Hashable, Sendable {
       bytes = try Files.read(folder.clusterFile)
     } catch {
       if error == .notFound { return nil }
-      throw CommandError("\(folder.clusterFile): \(error)")
+      throw CommandError("cannot read \(folder.clusterFile): \(error)")
     }
     var plan: ClusterPlan
     do throws(Failure) {
@@ -278,7 +285,7 @@ public struct ClusterPlan: Hashable, Sendable {
     guard let plan = try read(folder) else {
       throw CommandError(
         "no cluster in \(folder.path)",
-        advice: "create one with keelson up (single host) or keelson init (multiple hosts)")
+        advice: "create one with 'keelson up' (single host) or 'keelson init' (multiple hosts)")
     }
     return plan
   }

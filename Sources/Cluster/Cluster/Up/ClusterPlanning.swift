@@ -56,7 +56,7 @@ struct ClusterPlanning {
       throw CommandError(
         "the store in \(folder.path) is part of a cluster that "
           + (base.membership == nil ? "is partly running" : "has multiple hosts"),
-        advice: "run keelson up to start the cluster; for a separate store, choose another --dir")
+        advice: "run 'keelson up' to start the cluster; for a separate store, choose another --dir")
     }
     var plan = base
     plan.reduceToStore()
@@ -115,7 +115,7 @@ struct ClusterPlanning {
     {
       throw CommandError(
         "cannot change the pod range \(present) while the cluster in \(folder.path) is running",
-        advice: "run keelson down first")
+        advice: "run 'keelson down' first")
     }
   }
 
@@ -135,7 +135,7 @@ struct ClusterPlanning {
     throw CommandError(
       "port \(port) is in use, and \(name) cannot move to another port",
       advice: "stop the process that uses the port, such as another cluster; "
-        + "find it with ss -ltnp sport = :\(port)")
+        + "find it with 'ss -ltnp sport = :\(port)'")
   }
 
   private func newStorePlan() throws -> ClusterPlan {

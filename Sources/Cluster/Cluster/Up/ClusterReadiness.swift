@@ -71,7 +71,7 @@ struct ClusterReadiness {
     let client = try access.client([member.clientURL], timeout: .seconds(1))
     var last = ""
     try await loop.awaiting(within: Self.storeLimit) {
-      failure("member \(member.name) is not serving: \(last)", of: member.name)
+      failure("store member \(member.name) is not serving: \(last)", of: member.name)
     } _: {
       do throws(StoreError) {
         let status = try await client.status()

@@ -79,9 +79,10 @@ struct ClusterStart {
       space = try Files.space(folder.path)
     } catch {
       throw CommandError(
-        "\(folder.path): \(error)", advice: "use --dir to choose a writable directory")
+        "cannot use the cluster directory \(folder.path): \(error)",
+        advice: "use --dir to choose a writable directory")
     }
-    let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) free"
+    let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) of disk space is free"
     if space.availableBytes < 512 << 20 {
       guard Files.exists(folder.clusterFile) else {
         throw CommandError(
@@ -157,7 +158,7 @@ struct ClusterStart {
     guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
       throw CommandError(
         "--force-new-cluster requires the store member to be stopped",
-        advice: "run keelson down first")
+        advice: "run 'keelson down' first")
     }
     // The member heeds it once, and the keeper writes the table without it.
     table.rows[index].arguments.append("--force-new-cluster")

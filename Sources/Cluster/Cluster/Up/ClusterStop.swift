@@ -81,7 +81,7 @@ struct ClusterStop {
     guard failures.isEmpty else {
       throw CommandError(
         failures.map(\.message).joined(separator: "\n"),
-        advice: "fix the error, then run keelson down again to finish the cleanup")
+        advice: "fix the error, then run 'keelson down' again to finish the cleanup")
     }
     steps.done("host", "removed all pod processes, mounts, links and cgroups")
   }

@@ -40,7 +40,7 @@ struct KubeconfigFile {
         if !isThere { try Files.makeFolders(Files.folder(of: target)) }
         try Files.replace(target, with: merged.encoded, mode: mode)
       } catch {
-        throw CommandError("\(target): \(error)", advice: "omit --merge-kubeconfig")
+        throw CommandError("cannot write \(target): \(error)", advice: "omit --merge-kubeconfig")
       }
     }
     return "added context \(Kubeconfig.name) to \(path) and set it as the current context"

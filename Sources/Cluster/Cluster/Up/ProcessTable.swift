@@ -18,9 +18,16 @@ struct ProcessTable: Hashable, Sendable {
     }
   }
 
-  enum Failure: Error, Hashable {
+  enum Failure: Error, Hashable, CustomStringConvertible {
     case notJSON(String)
     case invalid(field: String)
+
+    var description: String {
+      switch self {
+      case .notJSON(let reason): "invalid JSON: \(reason)"
+      case .invalid(let field): "the field \"\(field)\" is missing or invalid"
+      }
+    }
   }
 
   var rows: [Row]

@@ -63,7 +63,7 @@ struct ReadinessProbe: Sendable {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge, the request would go to the default gateway.
     if let bridge = network.bridge, try bridge.owner() != .thisCluster {
-      return .unreachable("the network bridge is missing; run keelson up to recreate it")
+      return .unreachable("the network bridge is missing; run 'keelson up' to recreate it")
     }
     return await state(at: "http://\(daemon.health)")
   }

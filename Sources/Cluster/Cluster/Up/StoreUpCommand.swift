@@ -52,15 +52,16 @@ extension Command {
         let folder = try ClusterDirectory(clusterPath(values))
         guard let plan = try ClusterPlan.read(folder) else {
           throw CommandError(
-            "no store in \(folder.path)", advice: "create one with keelson store up")
+            "no store in \(folder.path)", advice: "create one with 'keelson store up'")
         }
         let purges = values.boolean("purge")
         guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
           throw CommandError(
             "the store in \(folder.path) is part of a cluster",
             advice: purges
-              ? "keelson down --purge deletes the whole cluster"
-              : "keelson down stops the whole cluster; keelson store up then starts only the store")
+              ? "'keelson down --purge' deletes the whole cluster"
+              : "'keelson down' stops the whole cluster; "
+                + "'keelson store up' then starts only the store")
         }
         let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
         try stop.run()

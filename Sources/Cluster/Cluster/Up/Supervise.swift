@@ -54,8 +54,7 @@ final class Supervise {
       switch self {
       case .locked: "another cluster supervisor is already running in this directory"
       case .system(let what, let errno): "\(what): \(errno)"
-      case .table(.notJSON(let text)): "processes.json is not JSON: \(text)"
-      case .table(.invalid(let field)): "processes.json: \(field) is missing or invalid"
+      case .table(let failure): "processes.json: \(failure)"
       }
     }
   }

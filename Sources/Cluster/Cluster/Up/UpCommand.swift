@@ -101,7 +101,7 @@ extension Command {
       if values.boolean("purge"), plan.membership != nil {
         throw CommandError(
           "cannot purge a host that is part of a multi-host cluster",
-          advice: "run keelson reset to remove this host from the cluster")
+          advice: "run 'keelson reset' to remove this host from the cluster")
       }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
       try stop.run()
@@ -116,7 +116,7 @@ func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws 
   guard let pid = try ClusterProcesses(folder: folder).supervisor()?.pid else {
     throw CommandError(
       "the cluster supervisor exited, so failed processes will not be restarted",
-      advice: "run keelson up to restart it; see \(folder.log(of: "supervise"))")
+      advice: "run 'keelson up' to restart it; see \(folder.log(of: "supervise"))")
   }
   guard values.isGiven("pid-file") else { return 0 }
   let path = values.text("pid-file")

@@ -12,7 +12,7 @@ public struct ComponentVersion {
     guard Files.exists(directory.path) else { return [] }
     // Another user must not choose the programs that this one runs.
     guard try Files.status(directory.path).owner == Machine.userID else {
-      throw CommandError("the directory belongs to another user; run this command as that user")
+      throw CommandError("\(directory.path) belongs to another user; run this command as that user")
     }
     guard Files.exists(directory.processesFile) else { return [] }
     let processes = try ClusterProcesses(folder: directory)

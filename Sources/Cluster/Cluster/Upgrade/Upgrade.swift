@@ -59,7 +59,7 @@ struct Upgrade {
     guard try ClusterProcesses(folder: folder).isSupervised() else {
       throw CommandError(
         "the cluster is not running on this host",
-        advice: "run keelson up to start it with this version")
+        advice: "run 'keelson up' to start it with this version")
     }
     if changes.contains(where: { isMember($0.name) }) { try await checkMembers() }
     guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
@@ -67,7 +67,7 @@ struct Upgrade {
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
         "the store's data format is newer than this binary supports",
-        advice: "see keelson help upgrades for how to roll back")
+        advice: "see 'keelson help upgrades' for how to roll back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
     for version in try await BootstrapClient(folder: folder, loop: loop).versions(plan) {
@@ -87,7 +87,7 @@ struct Upgrade {
         _ = try await store.closing { try await store.records() }
       } catch {
         throw CommandError(
-          "the member at \(endpoint) is not serving: \(error)",
+          "the store member at \(endpoint) is not serving: \(error)",
           advice: "start or remove that member first, or use --force to continue anyway")
       }
     }

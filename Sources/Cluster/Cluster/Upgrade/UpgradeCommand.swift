@@ -27,7 +27,7 @@ extension Command {
       say(
         rows.isEmpty
           ? upToDate
-          : "Run keelson upgrade apply to replace these processes with version "
+          : "Run 'keelson upgrade apply' to replace these processes with version "
             + "\(ProductVersion.text).")
       return 0
     }
@@ -66,7 +66,7 @@ extension Command {
       say(
         try await upgrade.rollBack()
           ? "\nThe cluster supervisor was not rolled back. "
-            + "Reinstall the previous version before you run keelson up again."
+            + "Reinstall the previous version before you run 'keelson up' again."
           : "\nThe store members were not rolled back, because the previous version cannot "
             + "read their data format. Keep this version installed; "
             + "after keelson down and keelson up, all processes run it again.")

@@ -41,11 +41,11 @@ public struct Host: Hashable, Sendable {
     }
     guard isName, name.count <= Self.nameLengthMax else {
       return
-        "the name \"\(name.prefix(80))\" must consist of at most \(Self.nameLengthMax) "
+        "the host name \"\(name.prefix(80))\" must consist of at most \(Self.nameLengthMax) "
         + "lowercase letters, digits, '-' and '.'"
     }
     if Self.reservedNames.contains(name) || name.hasPrefix("kubernetes.") {
-      return "the name \"\(name)\" is reserved"
+      return "the host name \"\(name)\" is reserved"
     }
     let isUnicast = !address.isLoopback && (1..<224).contains(address.bits >> 24)
     return isUnicast ? nil : "other hosts cannot reach the address \(address)"

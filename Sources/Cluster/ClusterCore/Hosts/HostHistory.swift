@@ -71,7 +71,7 @@ public struct HostHistory: Hashable, Sendable {
 
   /// Throws unless the host is registered or may register again.
   public func checkRegistration(of host: Host, in roster: HostList) throws(HostList.Refusal) {
-    let advice = ": run keelson reset, which keeps the volumes, then join again"
+    let advice = ": run 'keelson reset', which keeps the volumes, then join again"
     switch registration(of: host, in: roster) {
     case .registered, .missing: return
     case .removed: throw .init("the host \(host.name) was removed from its cluster" + advice)

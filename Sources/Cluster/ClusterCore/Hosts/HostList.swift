@@ -6,8 +6,9 @@ public struct HostList: Hashable, Sendable {
   public let hosts: [Host]
 
   /// Says why the roster stays as it is, in words for the person who asked.
-  public struct Refusal: Error, Hashable, Sendable {
+  public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
     public let message: String
+    public var description: String { message }
 
     init(_ message: String) {
       self.message = message
@@ -56,13 +57,13 @@ public struct HostList: Hashable, Sendable {
       throw Refusal("\(host.address) is the API virtual IP: use a different --address")
     }
     if let replaced, replaced.name != host.name {
-      throw Refusal("the token is valid only for the host \(replaced.name)")
+      throw Refusal("the join token is valid only for the host \(replaced.name)")
     }
     let mayReplace = replaced != nil && replaced?.uid == self[host.name]?.uid
     let advice =
       ": use a different --name, or, to replace that host, join with a token from "
-      + "keelson token create --roles "
-      + "\(host.roles) --replace \(host.name)"
+      + "'keelson token create --roles "
+      + "\(host.roles) --replace \(host.name)'"
     if let known = self[host.name] {
       guard known.address == host.address, known.roles == host.roles else {
         throw Refusal(
@@ -78,7 +79,7 @@ public struct HostList: Hashable, Sendable {
     guard mayReplace || !hasNode else {
       throw Refusal(
         "the Node \(host.name) already exists" + advice
-          + "; if it is unused: kubectl delete node \(host.name)")
+          + "; if it is unused, run 'kubectl delete node \(host.name)'")
     }
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
@@ -107,6 +108,6 @@ public struct HostList: Hashable, Sendable {
   }
 
   private static func removal(of host: Host) -> String {
-    "; if that host no longer exists: keelson hosts remove \(host.name)"
+    "; if that host no longer exists, run 'keelson hosts remove \(host.name)'"
   }
 }

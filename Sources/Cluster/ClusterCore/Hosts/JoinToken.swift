@@ -69,14 +69,15 @@ public struct JoinGrant: Hashable, Sendable {
 
   /// The error for an invalid token. It does not reveal whether the token exists.
   public static let unknown =
-    "the token is unknown or has expired; run keelson token create on a control plane host"
+    "the join token is unknown or has expired; "
+    + "run 'keelson token create' on a control plane host"
 
   /// Returns the reason why a secret with this digest does not grant the roles, or nil if it does.
   public func objection(to wanted: HostRoles, digest shown: String, at now: WallTime) -> String? {
     guard shown == digest, now < end else { return Self.unknown }
     if roles.isSuperset(of: wanted) { return nil }
-    return "the token allows only the roles \(roles); "
-      + "run keelson token create --roles \(wanted) on a control plane host"
+    return "the join token allows only the roles \(roles); "
+      + "run 'keelson token create --roles \(wanted)' on a control plane host"
   }
 
   /// Fails if the value is not one that `json` gives.

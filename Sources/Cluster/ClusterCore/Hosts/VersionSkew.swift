@@ -12,7 +12,8 @@ public enum VersionSkew {
     to version: String, roles: HostRoles, controlPlane: String
   ) -> String? {
     guard let own = release(version), let other = release(controlPlane) else {
-      return "cannot compare the versions \"\(version)\" and \"\(controlPlane)\""
+      return "cannot compare this host's version \"\(version)\" "
+        + "with the control plane version \"\(controlPlane)\""
     }
     let allowed = roles.isServer ? -1...1 : -lagMax...0
     if own.major == other.major, allowed.contains(own.minor - other.minor) { return nil }

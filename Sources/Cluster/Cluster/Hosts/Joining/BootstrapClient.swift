@@ -37,9 +37,10 @@ struct BootstrapClient {
       let address = answer["address"]?.string.flatMap({ IPv4Address($0) })
     else {
       throw CommandError(
-        "the token was not sent because it does not match the CA of the cluster at \(name)",
+        "the join token does not match the CA of the cluster at \(name), so it was not sent",
         advice:
-          "check the address, or run keelson token create on a control plane host for a new token")
+          "check the address, or run 'keelson token create' on a control plane host for a new token"
+      )
     }
     let (now, there) = (Machine.wallTime(), answer["time"]?.int64 ?? 0)
     let skew = Self.clockSkewMax.milliseconds
@@ -112,7 +113,9 @@ struct BootstrapClient {
   func keep(_ papers: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
     guard let authorities = SharedAuthorities(papers["authorities"]),
       let servers = HostList(papers["servers"])
-    else { throw CommandError("invalid response from the bootstrap server") }
+    else {
+      throw CommandError("invalid response from the bootstrap server on the control plane host")
+    }
     try authorities.keep(in: folder)
     try Membership.keep(servers, in: folder)
     let leaves = Leaf.all(of: plan, in: folder).compactMap { leaf in
@@ -139,7 +142,9 @@ struct BootstrapClient {
       tls = try TLSContext(
         .client(own, trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"]))
     } catch {
-      throw CommandError("\(error)", advice: "run keelson reset --force, then join again")
+      throw CommandError(
+        "cannot load this host's certificates: \(error)",
+        advice: "run 'keelson reset --force', then join again")
     }
     var failures: [String] = []
     for registrar in plan.others(with: .controlPlane).shuffled() {
@@ -167,16 +172,17 @@ struct BootstrapClient {
       )
     } catch {
       throw CommandError(
-        "\(place): \(error)",
+        "cannot connect to the control plane host at \(place): \(error)",
         advice:
           "check that the address is a control plane host and that the port is open; "
-          + "run keelson status on that host"
+          + "run 'keelson status' on that host"
       )
     }
     let answer = try? JSONValue(parsing: response.body)
     guard response.status == .ok, let answer else {
       throw CommandError(
-        "\(host): \(answer?["error"]?.string ?? "status \(response.status.rawValue)")")
+        "the request to the control plane host \(host) failed: "
+          + (answer?["error"]?.string ?? "HTTP status \(response.status.rawValue)"))
     }
     return answer
   }

@@ -173,7 +173,7 @@ struct BootstrapServer: Sendable {
     let host = try Self.host(of: peer, in: roster)
     if host.roles == .node, try await !store.hasNode(host.name) {
       throw Refusal(
-        message: "the Node \(host.name) was deleted: run keelson reset, then join again")
+        message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
     }
     return .object(try papers(of: host, for: key, plan, roster, records.authorities))
   }
@@ -208,7 +208,7 @@ struct BootstrapServer: Sendable {
     guard let host = roster[peer.commonName], peer.organizations.contains(Leaf.group(of: host))
     else {
       throw Refusal(
-        message: "the host \(peer.commonName) was removed: run keelson reset, then join again")
+        message: "the host \(peer.commonName) was removed: run 'keelson reset', then join again")
     }
     return host
   }
@@ -217,7 +217,7 @@ struct BootstrapServer: Sendable {
     do {
       return try PublicKey(pem: Bytes(body["publicKey"]?.string ?? ""))
     } catch {
-      throw Refusal(message: "publicKey: \(error)")
+      throw Refusal(message: "the publicKey in the request is invalid: \(error)")
     }
   }
 }

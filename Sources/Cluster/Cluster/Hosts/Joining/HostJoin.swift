@@ -43,7 +43,7 @@ struct HostJoin {
   private static func removal(of host: Host) -> CommandError {
     CommandError(
       "the host \(host.name) was removed from its cluster",
-      advice: "run keelson reset, which keeps the volumes, then join again")
+      advice: "run 'keelson reset', which keeps the volumes, then join again")
   }
 
   /// Has the other members expect this host's, if that has no data. One that has lost its data is
@@ -59,8 +59,8 @@ struct HostJoin {
       _ = try await loop.awaiting(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
           "cannot add the member \(member.name) to the store: \(last)",
-          advice: "start or remove failed hosts (see keelson hosts), "
-            + "then run keelson up on this host to continue")
+          advice: "start or remove failed hosts (see 'keelson hosts'), "
+            + "then run 'keelson up' on this host to continue")
       } _: { () -> Bool? in
         do {
           try await add(member, of: host, to: store)
@@ -128,7 +128,7 @@ struct HostJoin {
     try await loop.awaiting(within: .seconds(20)) {
       CommandError(
         "timed out waiting for a controller manager to register the Node \(name)",
-        advice: "run keelson up to continue")
+        advice: "run 'keelson up' to continue")
     } _: { () -> Bool? in
       let view = try await access.view(of: [key])
       guard let node = view[key] else { return nil }

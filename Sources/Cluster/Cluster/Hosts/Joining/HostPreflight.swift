@@ -83,7 +83,7 @@ struct HostPreflight {
     if !missing.isEmpty {
       let (programs, packages) = (missing.map(\.0), missing.map(\.1))
       lacks.append(
-        "\(programs.joined(separator: " and ")) not found: apt-get install -y "
+        "\(programs.joined(separator: " and ")) not found: run apt-get install -y "
           + packages.joined(separator: " "))
     } else if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
       lacks.append(obstacle.message)
@@ -93,16 +93,16 @@ struct HostPreflight {
     }
     var kernel = try NetlinkSocket(.route)
     if try kernel.link(named: BridgeLayout.name) != nil {
-      lacks.append("a single-host cluster is using this host's network: run keelson down")
+      lacks.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
     if let objection = try plan.overlapOnThisHost() {
       lacks.append(
-        objection + ": remove that network, or run keelson init with a different --cluster-cidr")
+        objection + ": remove that network, or run 'keelson init' with a different --cluster-cidr")
     }
     if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append(
         "there is a router between this host and \(peer): "
-          + "the cluster must be created with keelson init --overlay vxlan")
+          + "the cluster must be created with 'keelson init --overlay vxlan'")
     }
     return lacks
   }
@@ -111,7 +111,7 @@ struct HostPreflight {
     guard plan.roles.contains(.controlPlane) else { return [] }
     var lacks: [String] = []
     if plan.hasStaticPods, !plan.roles.contains(.node) {
-      lacks.append("the control plane runs as static pods: add node to --roles")
+      lacks.append("the control plane runs as static pods: add the node role to --roles")
     }
     guard let address = membership.apiAddress else { return lacks }
     if Machine.userID != 0 { lacks.append("assigning the API virtual IP requires root") }
@@ -131,7 +131,7 @@ struct HostPreflight {
     if plan.roles.contains(.node) { ports.append(("the node agent", Membership.agentPort)) }
     return ports.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
       "port \($0.port), required by \($0.process), is in use: "
-        + "check with ss -ltnp sport = :\($0.port)"
+        + "check with 'ss -ltnp sport = :\($0.port)'"
     }
   }
 }

@@ -66,11 +66,11 @@ extension ClusterDirectory {
     guard let host = plan.membership?.host else {
       throw CommandError(
         "\(path) already contains a single-host cluster",
-        advice: "to delete that cluster and its data, run keelson down --purge")
+        advice: "to delete that cluster and its data, run 'keelson down --purge'")
     }
     throw CommandError(
       "this host is already in a cluster, as \(host.name)",
-      advice: "run keelson up to start it, or keelson reset to leave the cluster")
+      advice: "run 'keelson up' to start it, or 'keelson reset' to leave the cluster")
   }
 }
 

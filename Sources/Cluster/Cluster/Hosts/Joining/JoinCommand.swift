@@ -46,7 +46,7 @@ private struct Joining {
   init(_ values: FlagValues, loop: EventLoop) throws {
     guard values.operands.count == 2 else {
       throw BadFlag(
-        "expected ADDRESS and TOKEN; run keelson token create on a control plane "
+        "expected ADDRESS and TOKEN; run 'keelson token create' on a control plane "
           + "host to get them")
     }
     // A command line is visible to all users of the host.
@@ -83,7 +83,7 @@ private struct Joining {
     let key = try PrivateKey.generate()
     let papers = try await client.apply(as: applicant, by: token, key: key, at: registrar)
     guard let host = Host(papers["host"]) else {
-      throw CommandError("invalid response from the bootstrap server")
+      throw CommandError("invalid response from the bootstrap server on the control plane host")
     }
     var plan = try plan(offer, for: host)
     plan.membership?.servers = HostList(papers["servers"]) ?? HostList()

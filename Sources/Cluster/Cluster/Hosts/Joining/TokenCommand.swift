@@ -64,12 +64,12 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       guard !values.operands.isEmpty else {
-        throw BadFlag("expected one or more token IDs; see keelson token list")
+        throw BadFlag("expected one or more token IDs; run 'keelson token list' to see them")
       }
       let store = try Tokens(plan: plan, folder: folder, loop: loop).store()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
         guard try await store.removeGrant(id: id) else {
-          throw CommandError("token \"\(id)\" not found")
+          throw CommandError("join token \"\(id)\" not found")
         }
         say("token \(id) deleted")
       }

@@ -68,7 +68,9 @@ struct Demo {
 
   private func awaitReadyNodes(_ access: ObjectAccess) async throws {
     try await loop.awaiting(within: Self.takeoverLimit) {
-      CommandError("timed out waiting for the nodes to become Ready", advice: "keelson get nodes")
+      CommandError(
+        "timed out waiting for the nodes to become Ready",
+        advice: "run 'keelson get nodes' for details")
     } _: {
       let nodes = try await access.list(.node, in: nil).objects
       let ready = nodes.filter { $0.node?.isReady == true }.map(\.meta.name)
@@ -131,7 +133,7 @@ struct Demo {
     try await loop.awaiting(within: Self.limit) {
       CommandError(
         "timed out waiting for the Deployment's pods to become ready",
-        advice: "keelson get pods -o wide")
+        advice: "run 'keelson get pods -o wide' for details")
     } _: { () -> Bool? in
       guard let object = try await access.object(key) else { return nil }
       let status = object.json["status"]
@@ -163,7 +165,8 @@ struct Demo {
   private func replacePod(_ access: ObjectAccess, _ times: inout Times) async throws {
     steps.heading("Deleting a pod:")
     let (victim, before, began) = try await loop.awaiting(within: Self.limit) {
-      CommandError("cannot delete a pod of the Deployment", advice: "keelson get pods")
+      CommandError(
+        "cannot delete a pod of the Deployment", advice: "run 'keelson get pods' for details")
     } _: { () -> (StoredObject, [StoredObject], Instant)? in
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
@@ -178,7 +181,8 @@ struct Demo {
     steps.done("delete", "pod \(victim.meta.name)")
     let known = Set(before.map(\.meta.uid))
     let next = try await loop.awaiting(within: Self.limit) {
-      CommandError("timed out waiting for a replacement pod", advice: "keelson get pods")
+      CommandError(
+        "timed out waiting for a replacement pod", advice: "run 'keelson get pods' for details")
     } _: {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
     }
@@ -196,7 +200,7 @@ struct Demo {
     let processes = try ClusterProcesses(folder: folder)
     let schedulers = plan.components.filter { $0.role == .scheduler }
     let active = try await loop.awaiting(within: Self.takeoverLimit) {
-      CommandError("no scheduler is the leader", advice: "keelson status")
+      CommandError("no scheduler is the leader", advice: "run 'keelson status' for details")
     } _: { () -> (name: String, process: ProcessStatus)? in
       let elections = try await Elections.read(access.client)
       for component in schedulers {

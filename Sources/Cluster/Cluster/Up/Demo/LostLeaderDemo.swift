@@ -18,7 +18,7 @@ struct LostLeaderDemo {
     steps.heading("Killing the store's leader during writes:")
     let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
     guard let leader = view.leader, let process = leader.process else {
-      throw CommandError("the store has no leader", advice: "keelson status")
+      throw CommandError("the store has no leader", advice: "run 'keelson status' for details")
     }
     let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
@@ -58,7 +58,8 @@ struct LostLeaderDemo {
         } catch {
           guard Machine.now() < deadline else {
             throw CommandError(
-              "the store is not accepting writes: \(error)", advice: "keelson status")
+              "the store is not accepting writes: \(error)",
+              advice: "run 'keelson status' for details")
           }
           try await Task.sleep(for: .milliseconds(20))
         }

@@ -66,7 +66,7 @@ struct IngressOption {
     guard present.map(IngressClasses.isOwn) != false else {
       throw CommandError(
         "the IngressClass \(Self.key.name) belongs to another controller",
-        advice: "create an IngressClass with a different name; see keelson help ingress")
+        advice: "create an IngressClass with a different name; see 'keelson help ingress'")
     }
     guard let selector else { return present.map { .delete($0, DeleteOptions()) } }
     var json = present?.json ?? JSONObject()

@@ -73,7 +73,7 @@ struct NetworkPlanning {
     for (flag, isChanged) in changes where isChanged {
       throw CommandError(
         "\(flag) cannot be changed while the cluster network is up",
-        advice: "run keelson down first")
+        advice: "run 'keelson down' first")
     }
   }
 
@@ -82,7 +82,7 @@ struct NetworkPlanning {
     guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
     throw CommandError(
       "the kernel has no IPVS support",
-      advice: "run modprobe ip_vs, or use keelson up --proxy-mode nftables")
+      advice: "run modprobe ip_vs, or use 'keelson up --proxy-mode nftables'")
   }
 
   /// Returns the reason why the cluster network cannot be created, or nil if it can.
@@ -102,7 +102,8 @@ struct NetworkPlanning {
     }
     // Nodes that belong in namespaces cannot take their pods there.
     if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isRunning() {
-      return "the nodes were started without a cluster network; run keelson down, then keelson up"
+      return
+        "the nodes were started without a cluster network; run 'keelson down', then 'keelson up'"
     }
     return try overlap(in: plan)
   }

@@ -28,7 +28,8 @@ struct RangeOptions {
     else { return }
     guard isDualStack != false else {
       throw BadFlag(
-        "--dual-stack=false: IPv6 cannot be disabled again, because Services may depend on it")
+        "--dual-stack=false: IPv6 cannot be disabled once it is enabled, "
+          + "because Services may depend on it")
     }
     guard IPStack.families.contains(.v6) else {
       throw BadFlag(

@@ -95,7 +95,7 @@ public struct Inventory: Sendable {
     ssh.config = try field["config"].scalar()
     guard let port = try field["port"].scalar() else { return }
     ssh.port = UInt16(port)
-    if ssh.port == nil { throw field["port"].expected("1 to 65535") }
+    if ssh.port == nil { throw field["port"].expected("a port number from 1 to 65535") }
   }
 
   private mutating func readCluster(_ cluster: JSONField) throws(JSONFieldError) {
