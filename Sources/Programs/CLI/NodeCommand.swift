@@ -35,7 +35,7 @@ extension Command {
         try await follow(files, within: shutdown.timeMax, on: loop)
         say(
           "All pods have stopped and their status is updated. The node rejects new pods "
-            + "until you reboot or run keelson node resume.")
+            + "until you reboot or run 'keelson node resume'.")
         return 0
       }
     }
@@ -78,10 +78,10 @@ extension Command {
     for (goal, limit, failure) in stages {
       let advice =
         "see the node agent's log; the shutdown stays in effect until you reboot or run "
-        + "keelson node resume"
+        + "'keelson node resume'"
       try await loop.awaiting(within: limit, { CommandError(failure, advice: advice) }) {
         guard let shutdown = try files.announcement() else {
-          throw CommandError("the shutdown was canceled")
+          throw CommandError("the node shutdown was canceled before it completed")
         }
         return try files.progress(of: shutdown).flatMap(goal.firstIndex)
       }

@@ -1,5 +1,5 @@
 /// An error that ends a command, with advice on how to fix it.
-public struct CommandError: Error {
+public struct CommandError: Error, CustomStringConvertible {
   public let message: String
   public let advice: String
 
@@ -7,4 +7,6 @@ public struct CommandError: Error {
     self.message = message
     self.advice = advice
   }
+
+  public var description: String { advice.isEmpty ? message : "\(message); \(advice)" }
 }

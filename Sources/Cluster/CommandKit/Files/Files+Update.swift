@@ -9,7 +9,7 @@ extension Files {
       try makeFolders(folder(of: path))
       try replace(path, with: bytes, mode: mode)
     } catch {
-      throw CommandError("\(path): \(error)")
+      throw CommandError("cannot write \(path): \(error)")
     }
   }
 }

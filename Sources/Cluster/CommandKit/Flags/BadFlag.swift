@@ -1,13 +1,15 @@
 public import Base
 public import NodeAgentCore
 
-/// A flag whose value makes no sense. The program says so and ends with 2.
-public struct BadFlag: Error {
+/// An invalid flag value. The program prints the message and exits with code 2.
+public struct BadFlag: Error, CustomStringConvertible {
   public let message: String
 
   public init(_ message: String) {
     self.message = message
   }
+
+  public var description: String { message }
 }
 
 extension FlagValues {

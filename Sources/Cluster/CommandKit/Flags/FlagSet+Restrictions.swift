@@ -28,10 +28,10 @@ extension FlagSet {
     if let name = variable(of: Self.unsupportedRestrictions)
       ?? variable(of: Self.unsupportedPermissions, unless: ["", "true"])
     {
-      return "\(name): \(command) does not support this setting; unset it"
+      return "\(name): '\(command)' does not support this environment variable; unset it"
     }
     guard startsCluster, let name = variable(of: Self.daemonRestrictions) else { return nil }
     return "\(name): the cluster's processes do not inherit this variable; unset it, and pass "
-      + "--apiserver-flag or --agent-flag to up or init"
+      + "--apiserver-flag or --agent-flag to 'keelson up' or 'keelson init'"
   }
 }

@@ -198,7 +198,7 @@ public struct ObjectAccess: Sendable {
   private static func message(about kv: KeyValue, _ error: UndecodableObject) -> String {
     let reason =
       switch error {
-      case .unknownKey: "it is not the key of an object"
+      case .unknownKey: "the key does not have the format of a Kubernetes object key"
       case .notJSON(_, let line, let column):
         "its value is not valid JSON (line \(line), column \(column))"
       case .notAnObject: "its value is not a JSON object"
@@ -211,12 +211,14 @@ public struct ObjectAccess: Sendable {
 }
 
 /// What a command about objects says before it ends with 1.
-public struct ObjectFailure: Error {
+public struct ObjectFailure: Error, CustomStringConvertible {
   public let message: String
 
   public init(_ message: String) {
     self.message = message
   }
+
+  public var description: String { message }
 }
 
 /// A client that has an API server admit a write.

@@ -25,7 +25,7 @@ extension FlagValues {
       return address
     }
     guard !addresses.isEmpty, isGiven("cert-dir") else {
-      throw BadFlag("--listen and --cert-dir are required; keelson addon enable sets them")
+      throw BadFlag("--listen and --cert-dir are required; 'keelson addon enable' sets them")
     }
     return try AddOnServer(
       to: service, at: addresses, certificateFolder: text("cert-dir"), client: client, loop: loop,

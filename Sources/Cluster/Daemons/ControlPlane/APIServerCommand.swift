@@ -270,7 +270,8 @@ private func serve(
     return 0
   } catch let error as Errno where configuration.predecessor != nil {
     let reason =
-      error == .addressUnavailable ? "the process is not listening on that address" : "\(error)"
+      error == .addressUnavailable
+      ? "the old API server is not listening on that address" : "\(error)"
     complain(
       "--take-over: cannot take over the socket at \(configuration.address): \(reason)")
     return 1

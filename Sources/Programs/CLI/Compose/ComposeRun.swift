@@ -122,7 +122,8 @@ struct ComposeRun: Sendable {
     let namespace = try await access.client.get(address.path)
     guard namespace?["metadata"]?["labels"]?[SwarmMark.managed]?.string == nil else {
       throw CommandError(
-        "the namespace \(access.name) belongs to `keelson stack` and `keelson service`",
+        "the project's namespace \(access.name) is already used by `keelson stack` or "
+          + "`keelson service`",
         advice: "choose another project name with -p NAME")
     }
     return access

@@ -72,7 +72,7 @@ private struct DemoRun: Sendable {
       throw CommandError(
         "demo \(demonstration.name) requires containers, but this cluster runs pods directly "
           + "on the host",
-        advice: "as root: apt-get install runc nftables && keelson up --runtime containers")
+        advice: "run as root: apt-get install runc nftables && keelson up --runtime containers")
     }
     return Stage(for: demonstration, on: nodes, client: client) { line in
       // If the reader has exited, as with `| head`, the demo continues so that it cleans up.
@@ -84,7 +84,7 @@ private struct DemoRun: Sendable {
     guard let busybox = Process.find("busybox", path: Machine.environmentValue("PATH") ?? "") else {
       throw CommandError(
         "cannot build the demo image: busybox was not found in PATH",
-        advice: "apt-get install busybox-static")
+        advice: "install it with: apt-get install busybox-static")
     }
     try ImageDirectory(folder.images).build(ImageReference(DemoNodes.image), fromHost: [busybox])
   }

@@ -44,7 +44,10 @@ struct ReadinessWait {
         return false
       }
       if pending.isEmpty { return 0 }
-      if !failed.isEmpty { return try await fail("an object failed", explaining: failed, in: view) }
+      if !failed.isEmpty {
+        return try await fail(
+          "an applied object failed to become ready", explaining: failed, in: view)
+      }
       if timeout > .zero, Machine.now() - start >= timeout {
         let problem = "timed out with \(pending.count) of \(seen.count) objects not ready"
         return try await fail(problem, explaining: pending, in: view)

@@ -74,7 +74,9 @@ struct DockerfileApp {
       let text = try Files.read("\(folder)/\(recipe.dockerfile)").text
       return Dockerfile.exposedPort(in: text, recipe: recipe)
     }
-    guard let port = UInt16(given), port > 0 else { throw BadFlag("--port: expected 1 to 65535") }
+    guard let port = UInt16(given), port > 0 else {
+      throw BadFlag("--port: must be between 1 and 65535")
+    }
     return port
   }
 
@@ -86,7 +88,7 @@ struct DockerfileApp {
       !other.hasBytes(of: application.directoryName ?? "")
     {
       throw CommandError(
-        "\(application.deployment) was built from the directory \(other)",
+        "\(application.deployment) already exists and was built from the directory \(other)",
         advice:
           "choose another --name, or pass --name \(application.name) to replace that application")
     }
@@ -95,7 +97,7 @@ struct DockerfileApp {
         continue
       }
       throw CommandError(
-        "\(address) already exists and was not created by keelson app new",
+        "\(address) already exists and was not created by 'keelson app new'",
         advice: "choose another --name")
     }
     for write in application.writes(image: "unbuilt") {
@@ -114,7 +116,9 @@ struct DockerfileApp {
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var told: Set<String> = []
     for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
-      guard let object = found[0].first else { throw CommandError("\(deployment) was deleted") }
+      guard let object = found[0].first else {
+        throw CommandError("\(deployment) was deleted during the rollout")
+      }
       let workload = Workload(object, rollout: isCanary ? found[1].first : nil)
       let outcome = workload.outcome(of: image, in: application.name)
       switch outcome {

@@ -33,7 +33,7 @@ struct Releases {
     if let release = try await named(name).last { return release }
     let problem = found?.first?.at("status", "message").string
     throw CommandError(
-      "\(name) has no release yet",
+      "pipeline \(name) has no release yet",
       advice: problem ?? "start one with: keelson pipeline run \(name)")
   }
 
@@ -59,7 +59,7 @@ struct Releases {
     guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
       throw CommandError(
         "\(name) is not waiting for approval",
-        advice: releases.last?.status.message ?? "keelson pipeline logs \(name)")
+        advice: releases.last?.status.message ?? "run 'keelson pipeline logs \(name)'")
     }
     try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
     return release
@@ -90,7 +90,7 @@ struct Releases {
       let isSilent = status.stages.contains { $0.phase == .running && $0.job == nil }
       if isSilent || status.phase == .pending, let text = status.message { sayOnce("  " + text) }
     }
-    throw CommandError("\(release.name) was deleted")
+    throw CommandError("release \(release.name) was deleted before it finished")
   }
 
   private func releases(of pipeline: Pipeline) async throws -> [Release] {

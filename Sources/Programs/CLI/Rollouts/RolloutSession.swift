@@ -47,7 +47,7 @@ struct RolloutSession {
     if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
       throw CommandError(
         "\(namespace)/\(name) is neither a Rollout nor a Deployment with a strategy annotation",
-        advice: "list rollouts with kubectl get rollouts -A, or see keelson help canaries")
+        advice: "list rollouts with 'kubectl get rollouts -A', or see 'keelson help canaries'")
     }
   }
 

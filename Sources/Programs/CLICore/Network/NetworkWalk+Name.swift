@@ -26,7 +26,8 @@ extension NetworkWalk {
       if let server = scene.nameServer(on: node, .v4) {
         _ = try judge(.egress, from: client, to: server, .udp, 53)
       }
-      throw Halt(.name, "\(failure); see 'keelson status'")
+      throw Halt(
+        .name, "cannot resolve \(name): \(failure); check the DNS server with 'keelson status'")
     }
     if let service, let own = ServiceRecord(service.json).clusterIPs.first(of: family),
       own != address

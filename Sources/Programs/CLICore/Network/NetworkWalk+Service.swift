@@ -70,7 +70,8 @@ extension NetworkWalk {
     let chosen = entry ?? client.node ?? scene.announcers[address]
     let node = chosen ?? serving?.node ?? ""
     guard let row = scene.row(frontend, of: service, on: node) else {
-      throw Halt(.service, "Keelson's proxy does not serve \(frontend) of \(service.title)")
+      throw Halt(
+        .service, "the Service proxy has no forwarding rule for \(frontend) of \(service.title)")
     }
     guard row.serves(client) else {
       let field = row.kind == .clusterIP ? "internalTrafficPolicy" : "externalTrafficPolicy"
