@@ -140,7 +140,7 @@ import Testing
     #expect(scene.why(.pod, "a").hasSuffix("a request of 1 cpu, or if you uncordon n2."))
     let odd = labels.setting(["pod-group.scheduling.sigs.k8s.io/min-available"], "two")
     scene.run(podObject("c", meta: ["labels": odd]))
-    #expect(scene.why(.pod, "c").contains("the min-available value of pod group g is not a number"))
+    #expect(scene.why(.pod, "c").contains("min-available of pod group g must be an integer"))
   }
 
   @Test mutating func `a rollout that waits for its own old pods`() {
@@ -200,7 +200,7 @@ import Testing
       #expect(
         scene.why(.pod, "p") == """
           pod/p is not ready because container c keeps exiting: after 7 restarts it exited with \
-          code 3; see 'keelson logs p -c c'.
+          code 3; run 'keelson logs p -c c'.
           """)
     }
   }

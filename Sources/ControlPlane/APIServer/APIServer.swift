@@ -216,7 +216,7 @@ public final class APIServer {
         do throws(Errno) {
           return .called([.answered(APIResponse(.ok, body: try Files.read(path)))])
         } catch {
-          return .failed("\(path): \(error)")
+          return .failed("cannot read \(path): \(error)")
         }
       }
     case .usage(let agents): usage.ask(agents, for: id)

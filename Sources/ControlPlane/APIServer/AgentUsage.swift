@@ -70,7 +70,9 @@ final class AgentUsage {
   }
 
   private func received(_ response: HTTPResponse, from node: String) {
-    guard response.status == .ok else { return fail(node, "status \(response.status.rawValue)") }
+    guard response.status == .ok else {
+      return fail(node, "the node agent responded with HTTP status \(response.status.rawValue)")
+    }
     do throws(JSONError) {
       guard let usage = NodeUsage(try JSONValue(parsing: response.body)) else {
         return fail(node, "the response does not contain resource usage")

@@ -53,16 +53,16 @@ extension ControlComponent {
     if let node = key.reportingNode {
       // The report exists but states nothing, so API objects keep their last valid status.
       var json = JSONObject()
-      json["failure"] = .string("invalid report: \(reason)")
+      json["failure"] = .string("the node's status report is invalid: \(reason)")
       if view[key]?.json != json {
-        note("invalid node report", fields)
+        note("ignoring an invalid status report from a node", fields)
         warn(
           about: ObjectKey(.node, name: node), "InvalidNodeReport",
-          "Ignoring \(value.key.text): \(reason)")
+          "Ignoring the invalid status report in store key \(value.key.text): \(reason)")
       }
       return StoredObject(value, at: key, json: json)
     }
-    note("unreadable key", fields)
+    note("unreadable key in the store", fields)
     let empty = StoredObject(value, at: key, json: JSONObject())
     // Reconcilers derive these keys from API objects, and so overwrite them.
     if case .desiredPod = key { return empty }
@@ -72,7 +72,7 @@ extension ControlComponent {
     if case .object(let object) = key, object.kind != .event {
       warn(
         about: object, "UnreadableObject",
-        "Cannot read \(value.key.text): \(reason). Restore or delete the key.")
+        "Cannot read store key \(value.key.text): \(reason). Restore or delete the key.")
     }
     return nil
   }
@@ -112,10 +112,11 @@ extension UndecodableObject {
   /// The reason as logs, events and API errors show it.
   public var explanation: String {
     switch self {
-    case .unknownKey: "unknown key"
-    case .notJSON(let reason, let line, let column): "invalid JSON at \(line):\(column): \(reason)"
-    case .notAnObject: "not a JSON object"
-    case .wrongIdentity: "metadata.name or metadata.uid is missing or wrong"
+    case .unknownKey: "the key is not one that the control plane uses"
+    case .notJSON(let reason, let line, let column):
+      "invalid JSON at \(JSONError(reason: reason, line: line, column: column))"
+    case .notAnObject: "the value is not a JSON object"
+    case .wrongIdentity: "metadata.name does not match the key, or metadata.uid is missing"
     }
   }
 }

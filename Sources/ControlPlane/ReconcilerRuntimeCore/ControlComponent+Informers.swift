@@ -39,7 +39,8 @@ extension ControlComponent {
     case .pause(let status):
       guard let status else { return }
       note(
-        "list or watch request rejected", [["collection", name(index)], ["status", status.text]])
+        "the store rejected a list or watch request",
+        [["collection", name(index)], ["status", status.text]])
     case nil: break
     }
   }

@@ -45,7 +45,7 @@ extension ControlComponent {
         if transaction.writes.isEmpty { continue }
         call(.txn(transaction.request(eventLease: lease)), for: .warning)
       } catch {
-        note("event rejected", [["reason", "\(error)"]])
+        note("failed to record an Event", [["reason", "\(error)"]])
       }
     }
   }

@@ -36,7 +36,8 @@ public enum WriteCheck {
       guard key.bytes.count <= keyBytesMax || view[key] != nil else {
         let error = FieldError(
           path: "metadata.name", type: .tooLong,
-          detail: "the storage key may not be more than \(keyBytesMax) bytes")
+          detail:
+            "the storage key, which includes the name, may not be more than \(keyBytesMax) bytes")
         throw .invalid(written.key.kind, name: written.key.name.truncated(), [error])
       }
       try checkCounters(of: written.json, at: written.key, in: view)

@@ -157,7 +157,7 @@ struct DesiredPod {
     if let complaint = claim.complaint(against: pod) { return ["problem": .string(complaint)] }
     guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
       volume.isReserved(for: claim), let spec = volume.spec.object
-    else { return problem("is not bound; see 'kubectl describe pvc' for the reason") }
+    else { return problem("is not bound; run 'kubectl describe pvc' for the reason") }
     if spec["nodeAffinity"] != nil, read(node).map({ volume.isReachable(from: $0.meta) }) != true {
       return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }

@@ -72,12 +72,14 @@ struct IngressPlacement {
     }
     let text = ingressClass.meta.annotations[IngressClasses.nodeSelector] ?? ""
     let selector: LabelSelector
-    do {
+    do throws(LabelSelectorError) {
       selector = try LabelSelector(parsing: text)
     } catch {
       // A typo must not stop the Ingress or send its private keys to additional nodes.
       let place = "\(IngressClasses.nodeSelector) of \(ingressClass.title)"
-      note(IngressFault(.ignoredAnnotation, "\(place) is not a valid label selector: \(error)"))
+      var detail = ""
+      if case .text(let reason) = error { detail = ": \(reason)" }
+      note(IngressFault(.ignoredAnnotation, "\(place) is not a valid label selector\(detail)"))
       return view.objects(.node).filter(hasRecord)
     }
     // A node keeps its record while its proxy starts anew.

@@ -50,7 +50,10 @@ enum ProviderCall: Equatable, Sendable {
     case .done(let output):
       guard case .success(let answer) = Result(catching: { try JSONValue(parsing: output) }),
         let entries = answer["ingress"]?.array, !entries.isEmpty
-      else { throw Failure(reason: #"expected output such as {"ingress": [{"ip": "192.0.2.7"}]}"#) }
+      else {
+        throw Failure(
+          reason: #"invalid output; expected JSON such as {"ingress": [{"ip": "192.0.2.7"}]}"#)
+      }
       return try entries.map(Self.entry)
     }
   }

@@ -24,6 +24,6 @@ struct PodGroup {
     let given = pod.labels[Self.minimumKey] ?? pod.annotations[Self.minimumKey]
     let number = Int64(given ?? "1")
     minimum = max(1, number ?? .max)
-    mistake = number == nil ? "the min-available value of pod group \(text) is not a number" : nil
+    mistake = number == nil ? "\(Self.minimumKey) of pod group \(text) must be an integer" : nil
   }
 }

@@ -65,7 +65,7 @@ struct ContainerReport {
     case "OOMKilled": "give it more memory"
     case "StartError": "correct its command"
     case _ where exit?["exitCode"]?.int64 == 0: "use a Job for a task that runs to completion"
-    default: "see 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
+    default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
     }
   }
 
