@@ -12,7 +12,7 @@ struct HostProgram {
   init(_ name: String, package: String? = nil) throws(ImageError) {
     let folders = (Machine.environmentValue("PATH") ?? "") + ":" + Self.usualFolders
     guard let found = Process.find(name, path: folders) else {
-      let advice = package.map { "; install it with apt-get install \($0)" } ?? ""
+      let advice = package.map { "; install it with 'apt-get install \($0)'" } ?? ""
       throw .host(action: "find \(name)", reason: "program not found" + advice)
     }
     path = found

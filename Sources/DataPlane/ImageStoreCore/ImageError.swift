@@ -60,9 +60,10 @@ extension ImageError: CustomStringConvertible {
       failures.map { "\($0.endpoint): \($0.error.text)" }.joined(separator: "; then ")
     case .host(let action, let reason): "cannot \(action): \(reason)"
     case .diskFull(let folder):
-      "no space left on device in \(folder): free some space, for example with keelson image rm"
+      "no space left on device in \(folder): free some space, for example by removing "
+        + "unused images with 'keelson image rm'"
     case .unknownImage(let name):
-      "image \(name) not found: run keelson image list to see the local images"
+      "image \(name) not found: run 'keelson image list' to see the local images"
     case .inUse(let name, let holder): "\(name) is in use by \(holder): delete that pod first"
     }
   }

@@ -48,7 +48,9 @@ struct TarHeader {
   func entry(with records: [String: Bytes]) throws(ImageError) -> TarEntry {
     let isUstar = block[Field.magic].elementsEqual(Self.ustarMagic)
     let name = records["path"]?.name ?? (isUstar ? text(Field.prefix) : "") + "/" + text(Field.name)
-    guard name.utf8.count <= Self.pathBytesMax else { throw .tar("a file name is too long") }
+    guard name.utf8.count <= Self.pathBytesMax else {
+      throw .tar("a file name in it is longer than \(Self.pathBytesMax) bytes")
+    }
     var entry = TarEntry(
       path: TarPath(name), kind: try kind(of: name, records), mode: try value(Field.mode) & 0o7777,
       user: try value(Field.user, or: records["uid"]),
@@ -63,7 +65,7 @@ struct TarHeader {
   private func kind(of name: String, _ records: [String: Bytes]) throws(ImageError) -> TarEntry.Kind
   {
     guard type != "S", !records.keys.contains(where: { $0.hasPrefix("GNU.sparse.") }) else {
-      throw .tar("\(name) is a sparse file")
+      throw .tar("\(name) is a sparse file, which is not supported")
     }
     let link = records["linkpath"]?.name ?? text(Field.link)
     switch type {

@@ -16,7 +16,9 @@ struct DiskReserve {
     do throws(Errno) {
       try Files.open(path, [.write, .create]).write(Bytes([UInt8](repeating: 1, count: Self.bytes)))
     } catch {
-      logger.warn("failed to reserve disk space", ["path": path, "error": error])
+      logger.warn(
+        "failed to reserve disk space for use when the disk is full",
+        ["path": path, "error": error])
       release()
     }
   }

@@ -92,7 +92,8 @@ final class ProcessRuntime {
         guard let desired = try folder.recoverDesired(logger: logger) else { continue }
         kept.append(try add(folder, desired))
       } catch {
-        logger.error("failed to recover an existing pod", ["pod": uid, "error": error.message])
+        logger.error(
+          "failed to load an existing pod from disk", ["pod": uid, "error": error.message])
       }
     }
     return kept

@@ -29,7 +29,8 @@ struct NetworkInspector: Sendable {
       guard let pod else { throw .notSupported }
       return try NameLookup(sandbox: PodSandbox(pod), family: family).resolve(name)
     case .enforcement:
-      return NetworkProbe.Answer(failure: enforcesPolicies ? nil : "--policy is off")
+      return NetworkProbe.Answer(
+        failure: enforcesPolicies ? nil : "the node agent runs with --policy=off")
     case .rule(let frontend, let endpoints):
       return NetworkProbe.Answer(try missing(endpoints, of: frontend).map(\.description))
     // Connecting a datagram socket looks the route up, and sends nothing.

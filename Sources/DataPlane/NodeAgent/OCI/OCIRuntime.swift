@@ -48,7 +48,10 @@ public struct OCIRuntime: Sendable {
     for controller in ["cpu", "memory"] {
       guard let mount = hierarchy.mount(of: controller),
         hierarchy.mode != .v2 || hierarchy.unifiedControllers.contains(controller)
-      else { throw HostFailure("containers require the cgroup controller \(controller)") }
+      else {
+        throw HostFailure(
+          "containers require the \(controller) cgroup controller, which is missing")
+      }
       _ = try trying(to: "write to the cgroups in \(mount)") { () throws(Errno) in
         try Files.open(mount + "/cgroup.procs", .write)
       }

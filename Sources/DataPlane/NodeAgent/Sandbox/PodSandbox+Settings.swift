@@ -31,7 +31,8 @@ extension PodSandbox {
   private static func apply(_ sysctl: Sysctl, in sandbox: Sandbox) throws(HostFailure) {
     let kind: Namespaces.Kind = sysctl.namespace == .ipc ? .ipc : .network
     guard sysctl.namespace != nil, let pin = kind == .ipc ? sandbox.ipc : sandbox.network else {
-      throw HostFailure("cannot set sysctl \(sysctl.name): it would affect the host")
+      throw HostFailure(
+        "cannot set sysctl \(sysctl.name): it would affect the whole host, not only the pod")
     }
     try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
       try Namespaces.within(kind, at: pin) { () throws(Errno) in

@@ -68,7 +68,7 @@ final class SessionConnection {
     case .close(.clientLeft), .close(.interrupted): close()
     case .close(let ending):
       logger.warn(
-        "a client violated the streaming protocol",
+        "closing an exec, attach or port-forward session: the client sent invalid data",
         ["pod": entrance.folder.uid, "reason": "\(ending)"])
       close()
     }

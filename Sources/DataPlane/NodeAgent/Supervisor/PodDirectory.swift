@@ -3,9 +3,11 @@ public import Linux
 public import NodeAgentCore
 
 /// What went wrong with a file of a pod's folder, and with which.
-public enum PodDirectoryError: Error, Equatable, Sendable {
+public enum PodDirectoryError: Error, Equatable, Sendable, CustomStringConvertible {
   case system(path: String, Errno)
   case contents(path: String, PodFileError)
+
+  public var description: String { message }
 
   public var message: String {
     switch self {

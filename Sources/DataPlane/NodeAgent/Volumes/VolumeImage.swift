@@ -80,7 +80,7 @@ struct VolumeImage {
     // The exit codes below 4 mean that no error is left.
     guard try Self.attempt("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
     throw HostFailure(
-      "the volume's file system needs manual repair: back up \(file), and run e2fsck -f on it")
+      "the volume's file system needs manual repair: back up \(file), and run 'e2fsck -f' on it")
   }
 
   func unmount() throws(HostFailure) {

@@ -194,7 +194,7 @@ extension AgentCore {
     // A deleted pod would be reported as terminated, although its containers may still run.
     guard case .run = pod.desire else { return }
     pod.supervisorEnded(
-      .failed("the node cannot use the pod directory: see the node agent's log"), now: turn.now)
+      .failed("the node agent cannot use the pod's directory on disk: see its log"), now: turn.now)
     let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
     reports.want(report, at: keys.actualPod(uid), by: turn.now)
   }

@@ -42,10 +42,18 @@ struct SupervisorDelay: Equatable, Sendable {
 }
 
 /// How a pod's supervisor ended.
-public enum SupervisorEnd: Hashable, Sendable {
+public enum SupervisorEnd: Hashable, Sendable, CustomStringConvertible {
   /// It had nothing more to do, or another one holds the lock.
   case inOrder
   /// It could not be started, or not do its work: why, in one line.
   case failed(String)
   case killed
+
+  public var description: String {
+    switch self {
+    case .inOrder: "exited normally"
+    case .failed(let reason): reason
+    case .killed: "killed by a signal"
+    }
+  }
 }

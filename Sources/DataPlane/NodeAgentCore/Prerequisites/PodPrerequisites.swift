@@ -64,7 +64,7 @@ struct PodPrerequisites: Sendable {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
     let causes = tokens.values.filter { $0.text == nil }.compactMap(\.retries.cause)
-    return causes.min().map { "failed to fetch token: \($0)" }
+    return causes.min()
   }
 
   /// Whether something has failed, is missing, or has to come from a registry.
@@ -124,7 +124,7 @@ struct PodPrerequisites: Sendable {
       switch answer {
       case .success: invalidate()
       case .failure(let failure):
-        turn.remarks.append(.warning("FailedMount", "failed to fetch token: \(failure.message)"))
+        turn.remarks.append(.warning("FailedMount", failure.message))
       }
     }
   }

@@ -81,7 +81,8 @@ public struct SandboxSpec: Hashable, Sendable {
     guard spec["setHostnameAsFQDN"].value == true else { return }
     guard qualified.utf8.count <= Self.hostnameBytesMax else {
       throw spec["setHostnameAsFQDN"].expected(
-        "a name of at most \(Self.hostnameBytesMax) characters, not \(qualified)")
+        "the pod's FQDN to have at most \(Self.hostnameBytesMax) characters, but it is "
+          + "\(qualified); shorten the hostname or subdomain")
     }
     hostname = qualified
   }

@@ -35,13 +35,24 @@ public struct StreamSession: Sendable {
     case close(Ending)
   }
 
-  public enum Ending: Hashable, Sendable {
+  public enum Ending: Hashable, Sendable, CustomStringConvertible {
     case clientLeft
     case interrupted
     case badWebSocket(WebSocketError)
     case badSPDY(SPDYError)
     case badStreamNumber
     case badBase64
+
+    public var description: String {
+      switch self {
+      case .clientLeft: "the client disconnected"
+      case .interrupted: "the session was interrupted"
+      case .badWebSocket(let error): "WebSocket error: \(error)"
+      case .badSPDY(let error): "SPDY error: \(error)"
+      case .badStreamNumber: "invalid stream number"
+      case .badBase64: "invalid base64 data"
+      }
+    }
   }
 
   /// Agrees on a dialect by the request's fields. WebSocket's handshake needs `sha1`.

@@ -119,10 +119,18 @@ public struct SupervisorFrameReader: Sendable {
   fileprivate static let headBytes = 5
 
   /// After a failure the stream cannot be read further.
-  public enum Failure: Error, Equatable, Sendable {
+  public enum Failure: Error, Equatable, Sendable, CustomStringConvertible {
     case unknownKind(UInt8)
     case tooLong(bytes: Int)
     case tooShort(kind: UInt8)
+
+    public var description: String {
+      switch self {
+      case .unknownKind(let kind): "unknown message type \(kind)"
+      case .tooLong(let bytes): "a message of \(bytes) bytes exceeds the size limit"
+      case .tooShort(let kind): "a message of type \(kind) is truncated"
+      }
+    }
   }
 
   public init() {}

@@ -56,7 +56,7 @@ private struct ProjectionDecoder {
   private func token(_ source: PodReader) throws(PodError) -> Projection {
     let life = source["expirationSeconds"].ifPresent?.value ?? 3600
     guard let seconds = life.int64, Self.tokenSeconds.contains(seconds) else {
-      throw source["expirationSeconds"].expected("600 to 2^32")
+      throw source["expirationSeconds"].expected("a number of seconds from 600 to 2^32")
     }
     let request = TokenRequest(
       pod: pod, account: try spec["serviceAccountName"].text() ?? "default",
@@ -93,7 +93,7 @@ extension PodReader {
   fileprivate func mode(_ name: String) throws(PodError) -> UInt32? {
     guard let mode = try self[name].count() else { return nil }
     guard mode <= 0o777 else {
-      throw self[name].expected("a mode of 0 to 0777 (octal)")
+      throw self[name].expected("a file mode from 0 to 0777 (octal)")
     }
     return UInt32(mode)
   }

@@ -47,7 +47,7 @@ final class HealthCheckPorts {
         ) { [self] _ in page(of: service) }
       } catch {
         logger.warn(
-          "cannot serve a healthCheckNodePort",
+          "failed to listen on the healthCheckNodePort of a Service",
           ["service": service, "port": number, "error": error])
         listenLater()
       }

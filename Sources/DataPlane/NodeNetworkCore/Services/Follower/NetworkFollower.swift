@@ -58,7 +58,10 @@ public struct NetworkFollower: Core, Sendable {
     case .paused(let status):
       let fields = [["reason", status?.text ?? "the store is not responding"]]
       effects.append(
-        .note(Note(isWarning: true, text: "failed to watch /network/ in the store", fields: fields))
+        .note(
+          Note(
+            isWarning: true, text: "failed to watch the key prefix /network/ in the store",
+            fields: fields))
       )
     }
   }
