@@ -47,7 +47,7 @@ extension ProjectClient {
     guard container.isFinished else {
       throw service.field.refusal("not started: \(container.statusText)")
     }
-    warn("node \(container.node) runs an older Keelson version that does not report these paths")
+    warn("the Keelson version on node \(container.node) is too old to report them")
     return nil
   }
 }

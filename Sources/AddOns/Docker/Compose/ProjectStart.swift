@@ -113,7 +113,7 @@ public struct ProjectStart: Sendable {
     case .reached(let state): access.tell("\(service.name) \(state)")
     case .failed(let reason): throw service.field.refusal("not \(goal.word): \(reason)")
     case .waiting(let state):
-      throw service.field.refusal("not \(goal.word) before the timeout: \(state)")
+      throw service.field.refusal("timed out before the service was \(goal.word): \(state)")
     }
   }
 
@@ -130,10 +130,12 @@ public struct ProjectStart: Sendable {
     }
     try await access.remove([pod.address])
     guard seeder.isFinished else {
-      throw service.field.refusal("not started: \(seeder.statusText)")
+      throw service.field.refusal(
+        "cannot initialize the service's volumes from its image: \(seeder.statusText)")
     }
     if seeder.state != .exited(code: 0) {
-      let message = "failed to copy the image's files into the new volumes with `sh` and `cp`"
+      let message =
+        "failed to copy the image's files into the new volumes; the image needs `sh` and `cp`"
       access.tell("warning: \(service.field.warning(message))")
     }
     for volume in mounts.compactMap(\.volume) {

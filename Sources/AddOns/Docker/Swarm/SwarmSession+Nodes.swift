@@ -22,7 +22,7 @@ extension SwarmSession {
     if node.isReady {
       warn(
         "warning: node \(node.name) will register again because its node agent is running; "
-          + "see `keelson help hosts`")
+          + "to remove it permanently, run `keelson reset` on its host")
     }
     try await repairMesh(in: state())
   }

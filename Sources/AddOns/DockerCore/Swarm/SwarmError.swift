@@ -35,7 +35,8 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
       "node \(name) is not down and can't be removed: run `keelson reset` on its host"
     case .noNodeForVolume(let service):
       "cannot place the volumes of \(service): no active node satisfies its placement constraints"
-    case .modeChange(let service): "service mode change is not allowed: remove \(service) first"
+    case .modeChange(let service):
+      "service mode change is not allowed: remove service \(service) first"
     case .noPreviousSpec(let service): "service \(service) does not have a previous spec"
     case .unreadableRecord(let workload):
       "cannot read \(workload): it was edited, or created by a newer Keelson version; "
@@ -44,8 +45,8 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
       "update \(isRolledBack ? "rolled back" : "paused") due to failure of task \(task): \(reason)"
     case .reverted(let service): "the update of \(service) made no progress and was rolled back"
     case .notConverged(let service):
-      "\(service) has not converged yet; the deployment continues in the background, "
-        + "see `keelson service ps \(service)`"
+      "service \(service) has not converged yet; the rollout continues in the background; "
+        + "run `keelson service ps \(service)` to check its tasks"
     }
   }
 }

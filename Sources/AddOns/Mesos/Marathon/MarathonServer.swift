@@ -45,7 +45,8 @@ public final class MarathonServer: FrontService {
     let sent = call.request
     guard controller.hasListed else {
       return call.respond(
-        MarathonResponse(.serviceUnavailable, message: "the add-on is starting; try again"))
+        MarathonResponse(.serviceUnavailable, message: "the Marathon add-on is starting; try again")
+      )
     }
     guard let path = PercentEncoding.decoded(sent.path.array[...], plusIsSpace: false),
       let query = URLQuery(sent.query.array[...])

@@ -4,7 +4,7 @@ import JSON
 // Interpolation makes a text of any value, so numbers and booleans may come as texts.
 extension Field {
   public func text() throws(Finding) -> String {
-    guard let scalar, !scalar.isNull else { throw expected("a text") }
+    guard let scalar, !scalar.isNull else { throw expected("a string") }
     return scalar.string ?? scalar.text()
   }
 

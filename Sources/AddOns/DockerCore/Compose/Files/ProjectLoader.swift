@@ -164,7 +164,7 @@ public struct ProjectLoader {
     do {
       return try read(path)
     } catch {
-      throw Finding(at: shown(path), "\(error)")
+      throw Finding(at: shown(path), "cannot read the file: \(error)")
     }
   }
 

@@ -65,7 +65,7 @@ struct PodSettings {
       case "", "bridge", "default", "none", "private", "shareable": break
       case let other:
         findings.append(
-          field.unsupported("the value \"\(other)\", because each service runs in a separate pod"))
+          field.unsupported("cannot use \"\(other)\" because each service runs in a separate pod"))
       }
     }
     // The sandbox's first process then reaps orphans, and the command is no longer process 1.

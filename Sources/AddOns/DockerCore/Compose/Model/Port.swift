@@ -25,7 +25,7 @@ public struct Port: Hashable, Sendable {
     }
     // A node port would be open at all addresses.
     if published == nil, let hostAddress {
-      throw field.unsupported("a random host port on \(hostAddress); specify the host port")
+      throw field.unsupported("host IP \(hostAddress) requires an explicit host port")
     }
   }
 

@@ -32,7 +32,8 @@ extension Project {
       for port in service.ports {
         guard let number = port.published else { continue }
         if service.replicas > 1 || taken.contains(where: port.collides) {
-          all.append(field.refusal("only one container can use host port \(number)"))
+          all.append(
+            field.refusal("host port \(number) is published by more than one service or replica"))
         }
       }
       taken += service.ports
@@ -46,8 +47,9 @@ extension Project {
       let field = service.field
       let hasGateway = service.settings.hosts.contains { $0.address == "host-gateway" }
       return [
-        field["build"]?.warning("--dry-run builds no images; set the image in the manifest"),
-        field["depends_on"]?.warning("Kubernetes manifests cannot express a startup order"),
+        field["build"]?.warning(
+          "--dry-run does not build images; set the image in the generated manifest"),
+        field["depends_on"]?.warning("the generated manifests do not enforce the startup order"),
         hasGateway
           ? field["extra_hosts"]?.warning(
             "host-gateway entries are omitted from the generated manifests") : nil,
@@ -78,7 +80,8 @@ extension Project {
     hostNames(of: service).compactMap { name in
       let advice = "use the hostname \(service.objectName) instead"
       guard ObjectName.resolves(name) else {
-        return service.field.warning("the name \(name) does not resolve; \(advice)")
+        return service.field.warning(
+          "the name \(name) does not resolve in the cluster DNS; \(advice)")
       }
       guard let owner = owner(ofHostName: name), owner.name != service.name else { return nil }
       return service.field.warning("the name \(name) resolves to service \(owner.name); \(advice)")

@@ -85,7 +85,7 @@ public struct ImageVolumes: Sendable {
         let message =
           "the data in \(added) exists only in the running container; save it with `kubectl cp -n "
           + "\(translation.namespace) \(pod):PATH DIR`, "
-          + "then add a volume with `up --force-recreate`"
+          + "then run `keelson compose up --force-recreate` to add a new volume"
         guard keepsRunning(service) else { throw service.field.refusal(message) }
         warnings.append(service.field.warning(message))
         continue
@@ -102,7 +102,7 @@ public struct ImageVolumes: Sendable {
     }
     return shared.map {
       "the volume at \($0.target) supports only one replica; run one replica, or save the data "
-        + "with `kubectl cp` and delete the project's anonymous volumes with `down`"
+        + "with `kubectl cp` and run `keelson compose down` to delete all anonymous volumes"
     }
   }
 

@@ -63,7 +63,8 @@ public struct Inventory: Sendable {
       guard contents.isEmpty else { continue }
       findings.append(
         file.definition.refusal(
-          "not found; create \(address) first, with the key `\(FileObject.key)`"))
+          "declared as external but not found; "
+            + "create \(address) with the data key `\(FileObject.key)`"))
     }
     return findings
   }

@@ -31,7 +31,8 @@ public struct SwarmFile: Resource {
   public init(_ kind: Kind, name: String, labels: [String], content: Bytes) throws(SwarmError) {
     try name.checkAsName(of: kind.rawValue)
     guard (1...Self.bytesMax).contains(content.count) else {
-      throw .invalid(what: "size of", value: name, expected: "1 to \(Self.bytesMax) bytes")
+      throw .invalid(
+        what: kind.rawValue, value: name, expected: "1 to \(Self.bytesMax) bytes of data")
     }
     self.kind = kind
     object = ObjectAddress(

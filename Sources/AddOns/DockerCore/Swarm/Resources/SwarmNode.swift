@@ -56,7 +56,7 @@ public struct SwarmNode: Resource {
     var changes = JSONObject()
     for (key, value) in adding.map({ $0.cut(at: "=") }) { changes[key] = .string(value ?? "") }
     for key in removing {
-      guard labels[key] != nil else { throw .notFound(noun: "label of \(name)", name: key) }
+      guard labels[key] != nil else { throw .notFound(noun: "label on node \(name)", name: key) }
       changes[key] = .some(.null)
     }
     var patch: JSONValue = [:]

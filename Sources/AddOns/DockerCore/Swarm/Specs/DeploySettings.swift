@@ -10,7 +10,7 @@ struct DeploySettings {
   private(set) var findings: [Finding] = []
 
   private static let jobAdvice =
-    "services always restart; use `kubectl create job` for one-off tasks"
+    "Swarm services always restart; use `kubectl create job` for one-off tasks"
 
   init(_ service: Service) throws(Finding) {
     let deploy = service.field["deploy"]
@@ -31,7 +31,7 @@ struct DeploySettings {
         let address = port["host_ip"], address.json != "0.0.0.0"
       else { continue }
       throw port.unsupported(
-        "a host IP, because the routing mesh opens the port on all nodes; use `mode: host`")
+        "a host IP requires `mode: host`, because the routing mesh opens the port on all nodes")
     }
     let texts =
       [service.field["hostname"]].compactMap(\.self) + (service.field["environment"]?.members ?? [])

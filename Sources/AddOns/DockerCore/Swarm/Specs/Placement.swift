@@ -87,11 +87,13 @@ private struct Constraint {
     attribute = sides[0]
     value = attribute.contains(".labels.") ? sides[1] : sides[1].lowercased()
     if attribute == "node.role" {
-      guard ["manager", "worker"].contains(value) else { throw field.expected("manager or worker") }
+      guard ["manager", "worker"].contains(value) else {
+        throw field.expected("the role manager or worker")
+      }
     } else if Self.label(for: attribute) == nil {
       throw field.expected(
-        "node.id, node.hostname, node.role, node.platform.os, node.platform.arch or "
-          + "node.labels.KEY")
+        "a constraint on node.id, node.hostname, node.role, node.platform.os, "
+          + "node.platform.arch or node.labels.KEY")
     }
   }
 

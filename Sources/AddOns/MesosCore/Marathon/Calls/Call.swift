@@ -15,7 +15,8 @@ struct Call {
 
   var noSuchCall: Refusal {
     Refusal(
-      .notFound, "\(method) \(request.caller.path) is not supported; see keelson help marathon")
+      .notFound,
+      "\(method) \(request.caller.path) is not supported; run 'keelson help marathon' for details")
   }
 
   func answer() throws(Refusal) -> MarathonResponse {

@@ -42,7 +42,8 @@ struct Placement: Equatable {
   private mutating func read(_ constraint: Field) {
     let words = constraint.texts
     guard (2...3).contains(words.count) else {
-      return constraint.refuse("must be a field, an operator and an optional value")
+      return constraint.refuse(
+        "must be an array of a field name, an operator and an optional value")
     }
     let label = Self.builtInLabels[words[0]] ?? words[0]
     switch (words[1], words.dropFirst(2).joined()) {

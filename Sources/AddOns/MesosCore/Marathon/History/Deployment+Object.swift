@@ -35,7 +35,7 @@ extension Deployment {
       return value
     }
     func pathID(_ value: JSONValue?) throws(Refusal) -> PathID {
-      try need(value?.string.flatMap { PathID($0) }, "an id")
+      try need(value?.string.flatMap { PathID($0) }, "an app or group ID in /spec")
     }
     let spec = object["spec"] ?? [:]
     self.init(

@@ -32,7 +32,8 @@ struct ClusterView {
         found[key] = if let known = parsed[key] { known } else { try Deployment(object: object) }
       } catch {
         damage =
-          "fix or delete MarathonDeployment \(object.name): \(error.body["message"]?.string ?? "")"
+          "cannot read MarathonDeployment \(object.name); fix or delete it with kubectl: "
+          + (error.body["message"]?.string ?? "")
         return
       }
     }

@@ -12,7 +12,9 @@ extension Master {
   ) {
     let deadline = now.adding(seconds: OfferLimits.replySeconds)
     do throws(CallError) {
-      guard hasRecovered else { throw CallError("the add-on is starting; try again", status: 503) }
+      guard hasRecovered else {
+        throw CallError("the offers add-on is starting; try again", status: 503)
+      }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):
         let id = if let known { known } else { try register(info, now: now) }

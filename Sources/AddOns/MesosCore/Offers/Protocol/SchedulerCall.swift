@@ -59,7 +59,8 @@ extension SchedulerCall.Action {
       self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].string())
     case "RECONCILE": self = .reconcile(try body["tasks"].repeated().map(TaskReference.init))
     case "REQUEST": self = .request
-    default: throw CallError("the call \(type) is not supported; see keelson help offers")
+    default:
+      throw CallError("the call \(type) is not supported; run 'keelson help offers' for details")
     }
   }
 

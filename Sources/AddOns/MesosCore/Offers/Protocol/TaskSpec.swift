@@ -42,7 +42,9 @@ struct TaskSpec {
   private static func checkSupport(of task: MessageField) throws(CallError) {
     for path in unsupported {
       let field = path.split(byte: ".").reduce(task) { $0[String($1)] }
-      if field.isSet { throw field.error("is not supported; see keelson help offers") }
+      if field.isSet {
+        throw field.error("is not supported; run 'keelson help offers' for details")
+      }
     }
     let user = task["command"]["user"]
     if user.isSet, user.value != "root" {
