@@ -29,12 +29,12 @@ public struct AddOnListing: Sendable {
     let enable = "keelson addon enable \(addOn.name)"
     let disable = "keelson addon disable \(addOn.name)"
     return switch record.state {
-    case .enabling: "\(enable) did not finish; run it again"
-    case .disabling: "\(disable) did not finish; run it again"
+    case .enabling: "the command '\(enable)' did not finish; run it again"
+    case .disabling: "the command '\(disable)' did not finish; run it again"
     case .disabled:
-      "the add-on is disabled, but some of its data remains; \(disable) lists the data"
+      "the add-on is disabled, but some of its data remains; run '\(disable)' to list the data"
     case .enabled:
-      record.version < addOn.version ? "run \(enable) to update to version \(addOn.version)" : nil
+      record.version < addOn.version ? "run '\(enable)' to update to version \(addOn.version)" : nil
     }
   }
 }

@@ -88,6 +88,6 @@ private func reading<Value>(_ path: String, _ read: (String) throws -> Value) th
   do {
     return try read(path)
   } catch {
-    throw BuildFailure("\(path): \(error)")
+    throw BuildFailure("cannot read \(path): \(error)")
   }
 }

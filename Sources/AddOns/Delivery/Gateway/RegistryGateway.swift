@@ -54,7 +54,7 @@ public final class RegistryGateway {
           accepting: socket, peer: peer, loop: loop, settings: podSettings, delegate: exchange)
         connectionCounts[peer.host, default: 0] += 1
       } catch {
-        logger.warn("a connection was lost", ["peer": peer, "error": "\(error)"])
+        logger.warn("failed to accept a connection", ["peer": peer, "error": "\(error)"])
       }
     }
   }

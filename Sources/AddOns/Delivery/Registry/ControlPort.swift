@@ -30,7 +30,7 @@ final class ControlPort: HTTPServerDelegate {
       return respond(.forbidden, "only the group system:masters may use this port", on: stream)
     }
     guard request.method == "POST", request.path == "/collect" else {
-      return respond(.notFound, "this port only serves keelson registry collect", on: stream)
+      return respond(.notFound, "this port is only for 'keelson registry collect'", on: stream)
     }
     collector.collect { [self] outcome in
       switch outcome {
@@ -53,7 +53,7 @@ final class ControlPort: HTTPServerDelegate {
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port only serves keelson registry collect"))
+    .refuse(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

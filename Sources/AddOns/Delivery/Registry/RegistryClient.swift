@@ -73,7 +73,7 @@ public struct RegistryClient: Sendable {
         method, URL(url), fields: fields, body: body, timeout: Self.timeout)
     } catch {
       throw ImageError.connection(
-        subject: subject, reason: "\(error); check the registry add-on with keelson addon list")
+        subject: subject, reason: "\(error); run 'keelson addon list' to check the registry add-on")
     }
     guard answer.status.rawValue < 300 || method == "HEAD" else {
       throw ImageError.refused(

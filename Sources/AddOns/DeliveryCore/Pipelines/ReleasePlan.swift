@@ -20,7 +20,7 @@ struct ReleasePlan {
     self.refusal = refusal
     switch turn {
     case .expired: writes = [.delete(seen.address)]
-    case .behind(let other): release.status.message = "waiting for \(other)"
+    case .behind(let other): release.status.message = "waiting for \(other), an earlier release"
     case .overtaken(let other): giveWay(to: other)
     case .free: if seen.status.phase.isFinal { notify() } else { advance() }
     }

@@ -49,7 +49,9 @@ public struct GatewayRequest: Sendable {
     let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
       let token = login.text.split(byte: ":").last
-    else { throw Refusal(.unauthorized, "use a pod's service account token as the password") }
+    else {
+      throw Refusal(.unauthorized, "log in with a pod's service account token as the password")
+    }
     return [
       "apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
       "spec": ["token": .string(String(token)), "audiences": [.string(Self.audience)]],

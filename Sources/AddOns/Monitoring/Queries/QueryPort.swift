@@ -47,7 +47,7 @@ final class QueryPort: HTTPServerDelegate {
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     guard isAllowed(request.peer.address.host.address) else {
-      let advice = "connect through the API server, or see --allow in keelson help monitoring"
+      let advice = "connect through the API server, or see --allow in 'keelson help monitoring'"
       return say(.forbidden, "\(request.peer.host) is outside the cluster: \(advice)\n", on: stream)
     }
     guard ["GET", "HEAD", "POST"].contains(request.method) else {

@@ -76,7 +76,9 @@ final class RulerHost {
       var (copy, isInterrupted) = (CollectionCopy(), false)
       for await change in client.follow(path) {
         if case .interrupted(let failure) = change {
-          if !isInterrupted { logger.warn("watch failed", ["path": path, "reason": failure]) }
+          if !isInterrupted {
+            logger.warn("failed to watch alerting objects", ["path": path, "reason": failure])
+          }
           isInterrupted = true
         } else {
           isInterrupted = false

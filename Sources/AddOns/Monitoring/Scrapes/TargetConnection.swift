@@ -40,7 +40,7 @@ final class TargetTLS {
   private let keyFile: FileDescriptor
 
   private struct UnusableIdentity: Error, CustomStringConvertible {
-    let description = "cert and keySecret must be a PEM certificate and its unencrypted key"
+    let description = "cert must be a PEM certificate, and keySecret its unencrypted private key"
   }
 
   init(_ wanted: ScrapeTLS) throws {

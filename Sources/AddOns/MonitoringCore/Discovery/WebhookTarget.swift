@@ -42,7 +42,9 @@ public struct WebhookTarget: Sendable {
       // A URL may hold a token, so the message does not repeat it.
       guard let url = URL(scraping: try credentials.url() ?? webhook.text("url")),
         let port = url.effectivePort
-      else { throw Objection("the URL is malformed; to use a password, set httpConfig.basicAuth") }
+      else {
+        throw Objection("the webhook URL is invalid; to use a password, set httpConfig.basicAuth")
+      }
       let service = ServiceName(url.host, seenFrom: namespace)
       if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }
       let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)

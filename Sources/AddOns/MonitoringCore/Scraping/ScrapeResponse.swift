@@ -25,7 +25,7 @@ public struct ScrapeResponse: Sendable {
       let isCompressed = fields["content-encoding"] == "gzip"
       self.body = isCompressed ? try Inflater.inflate(body, .gzip, bytesMax: Self.bytesMax) : body
     } catch {
-      throw .noPage(reason: "gzip: \(error)")
+      throw .noPage(reason: "cannot decompress the gzip response: \(error)")
     }
   }
 }
@@ -45,7 +45,7 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
     case .noPage(let reason): reason
     case .status(let status, nil): "server returned HTTP status \(status.rawValue) \(status.reason)"
     case .status(_, let location?): "redirects are not supported; scrape \(location) directly"
-    case .syntax(let problem, let line): "line \(line): \(problem.rawValue)"
+    case .syntax(let problem, let line): "invalid metrics at line \(line): \(problem.rawValue)"
     case .tooManySamples(let limit):
       "sample limit exceeded: the target returned more than \(limit) samples"
     case .tooManySeries(let limit):

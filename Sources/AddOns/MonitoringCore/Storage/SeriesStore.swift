@@ -198,7 +198,7 @@ public struct EndedHead: Sendable {
 
 extension Note {
   fileprivate static func cannotWrite(_ error: DiskError) -> Note {
-    Note(.disk(error), consequence: "samples are kept in memory until they can be written")
+    Note(.disk(error), consequence: "failed to write samples to disk; keeping them in memory")
   }
 
   fileprivate static func cannotRemove(_ error: DiskError) -> Note {

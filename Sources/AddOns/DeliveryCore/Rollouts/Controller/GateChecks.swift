@@ -79,7 +79,7 @@ struct GateChecks {
     if job.condition("Complete")["status"] == "True" { return .good("job/\(job.name) completed") }
     let failed = job.condition("Failed")
     guard failed["status"] == "True" else { return nil }
-    return .bad("\(failed["reason"]?.string ?? "Failed"); see kubectl logs job/\(job.name)")
+    return .bad("\(failed["reason"]?.string ?? "Failed"); run 'kubectl logs job/\(job.name)'")
   }
 
   /// A Job that has ended stays for its log until the next attempt.

@@ -20,7 +20,7 @@ public enum RolloutRequest: String, Sendable {
     case .promote, .promoteFully: return "no rollout is in progress"
     case .abort:
       return
-        "no rollout is in progress; to return to the previous version, use keelson rollout undo"
+        "no rollout is in progress; to return to the previous version, run 'keelson rollout undo'"
     case .undo:
       guard progress?.previous == nil else { return nil }
       return "no previous version is recorded; apply the manifest of the version that you want"

@@ -44,7 +44,9 @@ extension Progress {
     if let attempt { return attempt.summary(in: workload) }
     let name = workload.name(of: stable)
     if withdrawn != nil { return .init(.progressing, failure ?? "rolling back to \(name)") }
-    if case .failure(let error) = workload.strategy { return .init(.degraded, "\(error)") }
+    if case .failure(let error) = workload.strategy {
+      return .init(.degraded, "the rollout configuration is invalid: \(error)")
+    }
     if workload.isPaused {
       return .init(.paused, "\(name) is serving; updates are paused by spec.paused")
     }

@@ -38,7 +38,7 @@ struct Gate: Hashable {
       try field.allow(shared)
       try provider["job"].allow(["spec"])
       let spec = provider["job"]["spec"]
-      guard spec["template"].isPresent else { throw spec.expected("a Job spec") }
+      guard spec["template"].isPresent else { throw spec.expected("a Job spec with a template") }
       check = .job(spec.value)
     } else {
       try field.allow(shared + ["successCondition", "interval", "count", "failureLimit"])

@@ -68,8 +68,8 @@ struct Notifier: Sendable {
       return nil
     case .status(let status) where Self.finalStatuses.contains(status):
       outboxes[webhook.key]?.advance()
-      return complaint("returned HTTP status \(status); the notification was dropped")
-    case .status(let status): reason = "returned HTTP status \(status)"
+      return complaint("the webhook returned HTTP status \(status); the notification was dropped")
+    case .status(let status): reason = "the webhook returned HTTP status \(status)"
     case .failure(let text): reason = text
     }
     let isFirst = outboxes[webhook.key]?.fail(now: now) == true

@@ -44,7 +44,7 @@ struct ScheduledGroup: Sendable {
         return nil
       }
       return Complaint(
-        origin: group.origin, reason: .ruleFailed, message: "\(rule.name): \(failure)")
+        origin: group.origin, reason: .ruleFailed, message: "rule \(rule.name) failed: \(failure)")
     }
   }
 }
