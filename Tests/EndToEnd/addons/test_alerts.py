@@ -120,7 +120,7 @@ class Alerts(lab.Case):
         self.apply_receivers()
         self.apply("v1", "PrometheusRule", groups=[{"name": "a", "interval": "1s", "rules": RULES}])
         self.await_event("promrule", 'rules[0].expr: 1:1: parse error: unknown function')
-        self.await_event("amcfg", "webhookConfigs[0]: returned HTTP status 401")
+        self.await_event("amcfg", "webhookConfigs[0]: the webhook returned HTTP status 401")
         self.patch("pager", {"stringData": {"token": "sesame"}}, "secrets")
         self.until(lambda: paged and self.heard_by_shop())
         self.await_evaluations()

@@ -166,7 +166,7 @@ class Monitoring(lab.Case):
         errors = {each["labels"]["job"]: each["lastError"] for each in self.targets()}
         self.assertIn("hostname mismatch", errors["other-name"])
         for job in "other-key", "locked-key":
-            self.assertIn("cert and keySecret must be", errors[job])
+            self.assertIn("cert must be a PEM certificate", errors[job])
 
     def test_the_api_server_tells_its_latency_by_scope(self):
         self.get("shop")

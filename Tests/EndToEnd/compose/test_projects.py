@@ -210,7 +210,7 @@ class Projects(ProjectCase):
         self.write("compose.yaml", "services: {web: {image: nginx, deploy: {replicas: 0}}}")
         lab.cluster.keelson("stack", "deploy", "-c", "compose.yaml", "shop", cwd=self.folder)
         for command in (["up", "-d"], ["down", "-v"]):
-            self.assertIn("belongs to `keelson stack`", self.refusal(*command))
+            self.assertIn("is already used by `keelson stack`", self.refusal(*command))
         self.kubectl("get", "deploy/web")
         self.kubectl("delete", "namespace", "shop")
 

@@ -281,7 +281,7 @@ class Archives(Case):
         self.image("pull", "busybox", "redis")
         ids, archive = self.ids(), self.folder / "saved.tar"
         self.image("save", "busybox", "redis", "-o", archive)
-        self.assertIn("not found: run keelson image list", self.refusal("save", "typo", "-o", archive))
+        self.assertIn("not found: run 'keelson image list'", self.refusal("save", "typo", "-o", archive))
         for form in "oci-archive", "docker-archive":
             name = "docker.io/library/redis:latest"
             self.skopeo("copy", f"{form}:{archive}:{name}", f"dir:{self.folder}/copy")

@@ -142,7 +142,7 @@ class Recovery(machines.Case):
         for host in self.node, self.control:
             host.run(f"keelson down; cp -a {DIRECTORY} /copy; mount -t tmpfs -o size=400m disk {DIRECTORY}"
                      f"; cp -a --sparse=never /copy/. {DIRECTORY}; ! cat /dev/zero > {DIRECTORY}/filler")
-            self.assertIn("only 0.0 MiB free", host.run("keelson up 2>&1"))
+            self.assertIn("only 0.0 MiB of disk space is free", host.run("keelson up 2>&1"))
         self.assertIn("512 MiB are required", self.node.fails(f"keelson up --dir {DIRECTORY}/new"))
 
 

@@ -49,7 +49,7 @@ class Apart(machines.Case):
 
     def test_one_authority_and_static_pods_serve_several_hosts(self):
         self.first.run("keelson init --pki simple --static-pods --overlay vxlan")
-        self.assertIn("add node to --roles", self.store.fails(self.first.run("keelson token create --roles control-plane")))
+        self.assertIn("add the node role to --roles", self.store.fails(self.first.run("keelson token create --roles control-plane")))
         api_server = (self.first.disk / "run/apiserver-1.pid").read_text()
         self.store.join(self.first, "store")
         self.node.join(self.first)

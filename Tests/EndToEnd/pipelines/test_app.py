@@ -117,7 +117,7 @@ class MoreApps(AppCase):
         self.kubectl("create", "service", "clusterip", "taken", "--tcp=80")
         for files, flags, complaint in [
             ({}, ["--file=Other"], "bad/Other"),
-            ({}, ["--name=taken"], "was not created by keelson app new"),
+            ({}, ["--name=taken"], "was not created by 'keelson app new'"),
             ({}, ["--port=0"], "--port"),
             ({}, ["--host=http://shop"], "host"),
             ({}, ["--env=A"], "NAME=VALUE"),

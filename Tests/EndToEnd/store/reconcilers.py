@@ -348,7 +348,7 @@ class Certificates(Reconcilers):
         self.assertEqual(denied.returncode, 1)
         self.assertIn("permission denied to write", denied.stderr)
         for arguments, message in [(("files", *other, "--out", limited), "exists with different permissions"),
-                                   (("inner", "--desired=/d/", "--actual=/a/b/", "--out", limited), "overlaps /a/"),
+                                   (("inner", "--desired=/d/", "--actual=/a/b/", "--out", limited), "overlaps the key prefix /a/"),
                                    (("other", *other, "--out", cluster), "client.json of another client")]:
             self.assertIn(message, self.keelson(cluster, "certs", "issue", *arguments, check=False).stderr)
 

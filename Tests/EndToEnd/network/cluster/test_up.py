@@ -93,7 +93,7 @@ class ThreeNodes(lab.Case):
 
     def test_addresses_and_overlay_change_only_after_down(self):
         for flag in ("--node-cidr=10.1.0.0/24", "--cluster-cidr=10.1.0.0/16", "--overlay=vxlan"):
-            self.assertIn("keelson down first", self.cluster.keelson("up", flag, check=False).stderr)
+            self.assertIn("'keelson down' first", self.cluster.keelson("up", flag, check=False).stderr)
 
     def test_a_second_cluster_starts_without_and_leaves_the_first_alone(self):
         with lab.Cluster("--nodes", "2") as second:
