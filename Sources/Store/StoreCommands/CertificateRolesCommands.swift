@@ -35,7 +35,7 @@ extension StoreCommand {
 
   private static let rolesApply = StoreCommand(
     "certificate-roles", "apply", operands: "<file, or - for standard input>",
-    summary: "Replace the roles of client certificates (administrator only)."
+    summary: "Replace all certificate roles from a JSON file (administrator only)."
   ) { (values, session) async throws(CommandFailure) in
     guard values.operands.count == 1, let path = values.operands.first else {
       throw CommandFailure(.badArguments, "certificate-roles apply command needs a file")

@@ -61,7 +61,9 @@ extension StoreCommand {
     "endpoint", "hashkv", summary: "Print a hash of each endpoint's key-value history.",
     flags: {
       declareCluster(&$0)
-      $0.declare("rev", .integer, default: "0", help: "highest revision to include in the hash")
+      $0.declare(
+        "rev", .integer, default: "0",
+        help: "highest revision to include in the hash; 0 means the latest revision")
     }
   ) { (values, session) async throws(CommandFailure) in
     let revision = values.integer("rev")

@@ -24,7 +24,9 @@ enum KeyArguments {
     flags.declare(
       "from-key", .boolean,
       help: "Get keys that are greater than or equal to the given key using byte compare")
-    flags.declare("rev", .integer, default: "0", help: "Read the keys as of this revision")
+    flags.declare(
+      "rev", .integer, default: "0",
+      help: "Read the keys as of this revision; 0 means the latest revision")
     flags.declare("min-create-rev", .integer, help: "Minimum create revision")
     flags.declare("max-create-rev", .integer, help: "Maximum create revision")
     flags.declare("min-mod-rev", .integer, help: "Minimum modification revision")
@@ -99,7 +101,8 @@ enum KeyArguments {
 
   static func declarePut(_ flags: inout FlagSet) {
     flags.declare(
-      "lease", .text, default: "0", help: "ID (in hexadecimal) of the lease to attach to the key")
+      "lease", .text, default: "0",
+      help: "ID (in hexadecimal) of the lease to attach to the key; 0 means no lease")
     flags.declare("prev-kv", .boolean, help: "return the previous key-value pair")
     flags.declare("ignore-value", .boolean, help: "update the key using its current value")
     flags.declare("ignore-lease", .boolean, help: "update the key using its current lease")

@@ -69,7 +69,8 @@ public struct StoreCommand: Sendable {
     flags.declare("hex", .boolean, help: "print keys and values as hexadecimal")
     flags.declare(
       "pretty", .boolean,
-      help: "indent JSON and decode binary values (default: true if the output is a terminal)")
+      help: "indent JSON values and print binary values in readable form (default: true if the "
+        + "output is a terminal)")
   }
 
   /// The verb's own flags, and those that all verbs share.

@@ -14,7 +14,9 @@ struct WatchArguments: Hashable, Sendable {
     flags.declare(
       "interactive", letter: "i", .boolean, help: "read watch requests from standard input")
     flags.declare("prefix", .boolean, help: "watch all keys with this prefix")
-    flags.declare("rev", .integer, default: "0", help: "revision at which to start watching")
+    flags.declare(
+      "rev", .integer, default: "0",
+      help: "revision at which to start watching; 0 watches only new changes")
     flags.declare("prev-kv", .boolean, help: "also print the previous key-value pair of each event")
     flags.declare(
       "progress-notify", .boolean, help: "request periodic progress notifications from the server")

@@ -44,7 +44,8 @@ extension Command {
   ) {
     var flags = FlagSet.ofCluster("keelson store down")
     flags.declare(
-      "purge", .boolean, help: "also delete the directory, including the data and certificates")
+      "purge", .boolean,
+      help: "also delete the cluster directory, including the data and certificates")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in

@@ -39,7 +39,7 @@ extension StoreCommand {
 
   private static let checkDataScale = StoreCommand(
     "check", "datascale",
-    summary: "Measure how much memory the first endpoint uses to store new keys.",
+    summary: "Write test keys and report the memory growth of the first endpoint.",
     flags: { declareCheck(&$0, prefix: "/etcdctl-check-datascale/") }
   ) { (values, session) async throws(CommandFailure) in
     let size = try loadIndex(values)
@@ -65,7 +65,9 @@ extension StoreCommand {
   }
 
   private static func declareCheck(_ flags: inout FlagSet, prefix: String) {
-    flags.declare("load", .text, default: "s", help: "workload size: s, m, l or xl")
+    flags.declare(
+      "load", .text, default: "s",
+      help: "size of the test load: s (50 concurrent clients), m (200), l (500) or xl (1000)")
     flags.declare(
       "prefix", .text, default: prefix,
       help: "prefix of the test keys, which are deleted after the test")

@@ -5,8 +5,12 @@ import StoreClient
 extension StoreCommand {
   static let diff = StoreCommand(
     "diff", operands: "[<node> | <desired prefix> <actual prefix>]",
-    summary: "Compare nodes' desired and actual state, or two key prefixes.",
-    flags: { $0.declare("watch", .boolean, help: "keep running and print each row that changes") }
+    summary: "Compare desired and actual state, for nodes or for two key prefixes.",
+    flags: {
+      $0.declare(
+        "watch", .boolean,
+        help: "after printing the comparison, print changes to it until interrupted")
+    }
   ) { (values, session) async throws(CommandFailure) in
     let target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))
     let format = session.printer.style.format

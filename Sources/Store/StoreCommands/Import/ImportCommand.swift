@@ -15,8 +15,8 @@ extension StoreCommand {
       ClientConfiguration.declareUserFlags(&flags, prefix: "from-", of: "etcd")
       flags.declare(
         "cut-over", .boolean,
-        help: "finish the import without prompting for confirmation; first stop all clients that "
-          + "write to etcd")
+        help: "finish the import without prompting for confirmation; before using this flag, "
+          + "stop all clients that write to etcd")
     },
     { (values, session) async throws(CommandFailure) in
       guard let endpoints = values.givenText("from"), values.operands.isEmpty else {

@@ -18,8 +18,11 @@ extension StoreCommand {
         "max-txn-ops", .integer, default: "128", help: "maximum number of writes in one transaction"
       )
       flags.declare(
-        "dest-prefix", .text, help: "prefix that replaces --prefix in the destination's keys")
-      flags.declare("no-dest-prefix", .boolean, help: "remove --prefix from the destination's keys")
+        "dest-prefix", .text,
+        help: "write keys to the destination under this prefix instead of the --prefix value")
+      flags.declare(
+        "no-dest-prefix", .boolean,
+        help: "strip the --prefix value from each key written to the destination")
       flags.declare(
         "dest-cacert", .text,
         help: "CA certificate file for verifying the destination's server certificates")

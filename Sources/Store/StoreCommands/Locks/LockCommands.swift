@@ -5,7 +5,7 @@ import StoreClient
 extension StoreCommand {
   static let lock = StoreCommand(
     "lock", operands: "NAME [-- PROGRAM ARGUMENTS...]", takesProgram: true,
-    summary: "Hold a distributed lock until interrupted or until a program exits.",
+    summary: "Hold a distributed lock while running a command, or until interrupted.",
     flags: { declareTTL(&$0, default: "10") }
   ) { (values, session) async throws(CommandFailure) in
     let operands = values.operands + session.program
@@ -21,10 +21,12 @@ extension StoreCommand {
   }
 
   static let elect = StoreCommand(
-    "elect", operands: "NAME [PROPOSAL]", summary: "Campaign in a leader election, or observe it.",
+    "elect", operands: "NAME [PROPOSAL]",
+    summary: "Join a leader election as a candidate, or watch the election.",
     flags: { flags in
       flags.declare(
-        "listen", letter: "l", .boolean, help: "print each elected leader instead of campaigning")
+        "listen", letter: "l", .boolean,
+        help: "print each elected leader instead of joining as a candidate")
       declareTTL(&flags, default: "60")
     }
   ) { (values, session) async throws(CommandFailure) in

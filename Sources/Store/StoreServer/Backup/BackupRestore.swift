@@ -36,11 +36,11 @@ public struct BackupRestore {
     flags.declare(
       "certificate-roles", .text,
       help: "JSON file of client certificate permissions to use instead of those in the "
-        + "snapshot, or \"none\" for no certificate roles")
+        + "snapshot, or \"none\" to restore without certificate-based access control")
     flags.declare(
       "bump-revision", .integer, default: "\(StoreMember.skippedRevisions)",
       help: "number to add to the snapshot's revision, so that clients never see a revision "
-        + "number reused; 0 keeps the revision and the key history")
+        + "number reused; any value other than 0 also discards the key history")
     flags.declare(
       "mark-compacted", .boolean,
       help: "accepted for etcdutl compatibility; a nonzero --bump-revision always compacts the "

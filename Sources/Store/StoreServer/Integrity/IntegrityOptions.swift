@@ -32,7 +32,8 @@ struct IntegrityOptions: Equatable, Sendable {
       help: "accepted for etcd compatibility; periodic corruption checks are always enabled")
     flags.declare(
       "feature-gates", .text,
-      help: "etcd feature gates; InitialCorruptCheck and CompactHashCheck are supported")
+      help: "comma-separated etcd feature gates (NAME=true or NAME=false); only "
+        + "InitialCorruptCheck has an effect, and periodic corruption checks are always enabled")
     flags.declare(
       "discard-log-from", .text,
       help: "discard a damaged write-ahead log from this position (FILE:OFFSET, as shown in the "

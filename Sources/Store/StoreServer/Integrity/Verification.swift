@@ -18,7 +18,7 @@ public struct Verification: Sendable {
       command: "keelson store verify", operands: "[DATA_DIR]", environmentPrefixes: ["ETCD_"])
     flags.declare("data-dir", .text, help: "data directory of a stopped member")
     flags.declare(
-      "wal-dir", .text, help: "write-ahead log directory of the member, if it has been moved")
+      "wal-dir", .text, help: "write-ahead log directory, if the member was started with --wal-dir")
     StoreConfiguration.declareEncryption(&flags)
     return flags
   }()

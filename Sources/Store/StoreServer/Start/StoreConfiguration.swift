@@ -140,7 +140,7 @@ extension StoreConfiguration {
       help: "maximum size of a client request in bytes")
     flags.declare(
       "max-concurrent-streams", .integer, default: "10000",
-      help: "maximum concurrent streams per client connection (etcd's default is no limit)")
+      help: "maximum number of concurrent streams per client connection")
     for name in ["watch-progress-notify-interval", "experimental-watch-progress-notify-interval"] {
       flags.declare(
         name, .duration, default: "10m",
@@ -161,7 +161,9 @@ extension StoreConfiguration {
 
   /// Declares the flags that `founding` reads.
   static func declareFounding(_ flags: inout FlagSet) {
-    flags.declare("name", .text, default: "default", help: "human-readable name of this member")
+    flags.declare(
+      "name", .text, default: "default", help: "name of this member, as listed in --initial-cluster"
+    )
     flags.declare(
       "initial-advertise-peer-urls", .text, default: "http://localhost:2380",
       help: "comma-separated peer URLs that other members use to reach this member")
@@ -190,8 +192,8 @@ extension StoreConfiguration {
       help: "maximum number of learners (non-voting members)")
     flags.declare(
       "certificate-roles", .text,
-      help: "JSON file with the initial roles (permissions) of client certificates in a new "
-        + "cluster")
+      help: "JSON file that defines which keys each client certificate may access; used only "
+        + "if the store has no certificate roles yet")
   }
 
   static func declareEncryption(_ flags: inout FlagSet) {
