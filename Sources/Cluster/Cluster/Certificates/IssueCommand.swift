@@ -11,7 +11,7 @@ import StoreClient
 
 extension Command {
   static let certsIssue = Command(
-    "issue", summary: "Issue a store client certificate for a reconciler of your own.",
+    "issue", summary: "Issue a store client certificate for a custom reconciler (controller).",
     flags: {
       var flags = FlagSet.ofCluster("keelson certs issue", operands: "NAME")
       flags.declare(

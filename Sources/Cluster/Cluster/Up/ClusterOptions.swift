@@ -40,7 +40,8 @@ struct ClusterOptions {
     declareMembers(in: &flags)
     flags.declare(
       "nodes", .integer,
-      help: "number of nodes to run on this host (default 1); use 0 to start node agents yourself")
+      help: "number of nodes to run on this host; use 0 if you start the node agents "
+        + "yourself (default 1)")
     flags.declare("api-servers", .integer, help: "number of API servers (default 1)")
     flags.declare(
       "node-cidr", .text, help: "CIDR range for node addresses (default \(NetworkPlan().nodeRange))"
@@ -57,15 +58,17 @@ struct ClusterOptions {
     flags.declare(
       "pki", .text,
       help:
-        "CA layout: \"separate\" (default) uses one CA each for the API, the node agents, and the "
-        + "store's peers, clients and nodes; \"simple\" uses a single CA")
+        "CA layout: \"separate\" (default) creates five CAs (Kubernetes API, node "
+        + "agents, store peers, store clients, and node access to the store); \"simple\" "
+        + "creates one CA")
     flags.declare(
       "static-pods", .boolean,
       help: "run the API servers, controller managers and schedulers as static pods")
     flags.declare(
       "runtime", .text,
-      help: "how to run pods: \"containers\", or \"process\" to run them directly on the host "
-        + "(default: the previous value; for a new cluster, containers if the host supports them)")
+      help: "how to run pods: \"containers\", or \"process\" to run them directly on the "
+        + "host (default: keep the current setting; a new cluster uses containers if the "
+        + "host supports them)")
     flags.declare(
       "cluster-cidr", .text,
       help: "CIDR range for pod addresses; each node gets a /24 "
@@ -78,12 +81,12 @@ struct ClusterOptions {
     CertificateOptions.declare(in: &flags)
     flags.declare(
       "agent-flag", .repeated,
-      help: "flag to pass to every node agent, as NAME=VALUE; replaces the flags from earlier "
-        + "runs, and an empty value clears them")
+      help: "flag to pass to every node agent, as NAME=VALUE; can be repeated; the new list "
+        + "replaces the saved list, and --agent-flag= clears the list")
     flags.declare(
       "apiserver-flag", .repeated,
-      help: "flag to pass to every API server, as NAME=VALUE; replaces the flags from earlier "
-        + "runs, and an empty value clears them")
+      help: "flag to pass to every API server, as NAME=VALUE; can be repeated; the new list "
+        + "replaces the saved list, and --apiserver-flag= clears the list")
     declareQuota(in: &flags)
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
@@ -96,7 +99,8 @@ struct ClusterOptions {
   static func declareQuota(in flags: inout FlagSet) {
     flags.declare(
       "quota-backend-bytes", .integer,
-      help: "storage quota of the store in bytes (default: the previous value, initially 2 GiB)")
+      help: "storage quota of the store in bytes (default: keep the current quota; 2 GiB "
+        + "for a new cluster)")
   }
 
   init(_ values: FlagValues) throws {

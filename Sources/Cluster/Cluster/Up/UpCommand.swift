@@ -20,11 +20,12 @@ extension Command {
       help: "run a demo of scaling, a rolling update and leader failover; adds a second node")
     flags.declare(
       "no-wait", .boolean,
-      help: "return as soon as the cluster supervisor starts, without waiting for readiness")
+      help: "return as soon as the cluster supervisor starts, without waiting for the "
+        + "cluster to be ready")
     flags.declare(
       "force-new-cluster", .boolean,
-      help: "restart the store with only this host's member, "
-        + "after the other members are permanently lost")
+      help: "restart the store with this host's member as its only member; use only if the "
+        + "other members are permanently lost")
     flags.declare(
       "pid-file", .text, help: "file to write the cluster supervisor's PID to, for systemd")
     return flags

@@ -5,7 +5,7 @@ extension Command {
   public static let upgrade = Command(
     CommandTable(
       program: "keelson upgrade",
-      summary: "Upgrade this host to the installed version while the cluster runs.",
+      summary: "Upgrade this host's running components to the installed version.",
       rows: [upgradePlan, upgradeApply, upgradeRollback]),
     name: "upgrade")
 

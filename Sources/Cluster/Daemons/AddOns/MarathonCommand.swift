@@ -11,8 +11,8 @@ extension Command {
     flags.declareFrontDoor()
     flags.declare(
       "image", .text,
-      help: "container image that downloads the files in an app's fetch list, and runs apps that "
-        + "do not specify an image")
+      help: "container image for apps that do not specify one; also used to download the "
+        + "files in an app's fetch field")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in

@@ -19,14 +19,18 @@ struct MonitorFlags {
     flags.declare(
       "allow", .repeated,
       help: "CIDR ranges of clients that may connect, in addition to loopback and node addresses")
-    flags.declare("external-url", .text, default: "auto", help: "base URL for the links in alerts")
+    flags.declare(
+      "external-url", .text, default: "auto",
+      help: "base URL for the links in alerts; auto uses the first --listen address")
     flags.declare(
       "kubeconfig", .text,
       help: "kubeconfig file of the cluster in which to discover scrape targets and rules")
     flags.declare(
       "target", .repeated, help: "metrics endpoint to scrape, as JOB=URL or JOB=HOST:PORT")
     flags.declare(
-      "job-tls", .repeated, help: "TLS files for scraping a job over HTTPS, as JOB=CA[,CERT,KEY]")
+      "job-tls", .repeated,
+      help: "CA bundle and optional client certificate and key for scraping a job over "
+        + "HTTPS, as JOB=CA_FILE[,CERT_FILE,KEY_FILE]")
     flags.declare(
       "node-target", .repeated,
       help: "additional path to scrape on each node agent, as JOB=PATH[,LABEL]; with LABEL, only "

@@ -45,7 +45,8 @@ extension FlagSet {
       "proxy-client-key-file", .text, help: "PEM private key for --proxy-client-cert-file")
     flags.declare(
       "cluster-dir", .text,
-      help: "cluster directory from which the dashboard reads certificates and scheduler.yaml")
+      help: "cluster directory; the built-in dashboard reads the certificates and the "
+        + "scheduler configuration (scheduler.yaml) from it")
     AccessFlags.declare(in: &flags)
     flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
@@ -68,8 +69,9 @@ extension FlagSet {
     declare("tls-private-key-file", .text, help: "PEM private key for --tls-cert-file")
     declare(
       "client-ca-file", .text,
-      help: "PEM CA bundle for verifying client certificates (CN is the user name, O the groups); "
-        + "if unset, client certificates are not requested")
+      help: "PEM CA bundle for verifying client certificates; if unset, none are requested; "
+        + "a certificate's Common Name (CN) is used as the user name, and its "
+        + "Organization (O) values as the group names")
     declare(
       "request-timeout", .duration, default: "1m",
       help: "timeout for API requests; does not apply to watches and log streams")

@@ -37,12 +37,12 @@ public struct AccessFlags {
       help: "maximum number of days to retain old audit log files; 0 means no limit")
     flags.declare(
       "max-requests-inflight", .integer, default: "400",
-      help: "this value plus --max-mutating-requests-inflight is the total limit on concurrent "
-        + "requests (API Priority and Fairness)")
+      help: "concurrent request limit; API Priority and Fairness uses the sum of this flag "
+        + "and --max-mutating-requests-inflight as one limit for reads and writes")
     flags.declare(
       "max-mutating-requests-inflight", .integer, default: "200",
-      help: "this value plus --max-requests-inflight is the total limit on concurrent requests "
-        + "(API Priority and Fairness)")
+      help: "concurrent request limit; API Priority and Fairness uses the sum of this flag "
+        + "and --max-requests-inflight as one limit for reads and writes")
   }
 
   private static func declareOIDC(in flags: inout FlagSet) {

@@ -19,7 +19,8 @@ public enum AutoscalerFlags {
       ),
       (
         "cpu-initialization-period", \.cpuInitializationPeriod,
-        "period after a pod starts in which its CPU usage counts only while the pod is ready"
+        "time after a pod starts during which autoscalers ignore its CPU usage unless "
+          + "the pod is ready"
       ),
       (
         "initial-readiness-delay", \.initialReadinessDelay,

@@ -17,7 +17,9 @@ public enum BalancerFlags {
       help: "comma-separated unused addresses on the node network to assign to LoadBalancer "
         + "Services, such as 192.0.2.16/28 or 192.0.2.40-192.0.2.49")
     flags.declare(
-      provider, .text, help: "absolute path of a program that provisions cloud load balancers")
+      provider, .text,
+      help: "absolute path of a program that the controller manager runs to create, update "
+        + "or delete the cloud load balancer of each LoadBalancer Service")
     flags.declare(
       timeout, .duration, default: "\(BalancerSettings().patience.milliseconds / 1000)s",
       help: "timeout for each run of the load balancer provider program")

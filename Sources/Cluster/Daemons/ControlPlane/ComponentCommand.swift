@@ -47,8 +47,9 @@ struct ComponentCommand: Sendable {
     flags.declare("api-key", .text, help: "PEM private key for --api-cert")
     flags.declare(
       "metrics-address", .text, default: metricsAddress,
-      help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; a free port is "
-        + "selected if the port is 0 or the default is in use")
+      help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; port 0 "
+        + "selects a free port; if the default port is in use, a free port is used "
+        + "instead")
     flags.declare(
       "leader-elect-lease-duration", .duration, default: "10s",
       help: "how long other instances wait before they replace a failed leader, in whole seconds")
@@ -98,8 +99,9 @@ struct ComponentCommand: Sendable {
         + "kube-system/extension-apiserver-authentication ConfigMap")
     flags.declare(
       "requestheader-client-ca-file", .text,
-      help: "PEM CA bundle for verifying the API servers' --proxy-client-cert-file; published in "
-        + "the kube-system/extension-apiserver-authentication ConfigMap")
+      help: "PEM CA bundle for verifying the front proxy client certificate that API "
+        + "servers present to extension API servers; published in the "
+        + "kube-system/extension-apiserver-authentication ConfigMap")
     flags.declare(
       "requestheader-allowed-names", .repeated,
       help: "comma-separated common names (CNs) allowed in front proxy client certificates "

@@ -20,7 +20,9 @@ enum SigningFlags {
 
   static func declare(in flags: inout FlagSet) {
     let own = SigningRequest.Signer.allCases.map { (prefix(of: $0), $0.rawValue) }
-    for (prefix, signer) in [(general, "all signers without their own CA")] + own {
+    for (prefix, signer) in [
+      (general, "any CertificateSigningRequest signer that has no CA of its own")
+    ] + own {
       flags.declare(
         "\(prefix)-cert-file", .text,
         help: "PEM CA certificate used to issue certificates for \(signer)")

@@ -21,8 +21,8 @@ public struct AgentFlags {
     flags.declare("node", .text, help: "name of this node")
     flags.declare(
       "hollow", .integer, default: "0",
-      help: "number of simulated nodes to run instead of a real node; --cert must allow writing "
-        + "their store keys, as the admin certificate does")
+      help: "number of simulated nodes to run instead of a real node; requires a --cert "
+        + "with write access to their keys in the store, such as the admin certificate")
     flags.declare(
       "node-prefix", .text, default: "hollow-", help: "name prefix for hollow (simulated) nodes")
     flags.declare("seed", .integer, default: "1", help: "random seed for hollow (simulated) nodes")
@@ -33,7 +33,8 @@ public struct AgentFlags {
     flags.declare("cacert", .text, help: "PEM CA bundle for verifying the store members")
     flags.declare(
       "cert", .text,
-      help: "PEM client certificate for the store, with the node name as CN and O=node")
+      help: "PEM client certificate for the store; its subject must have CN=<node name> and "
+        + "O=node")
     flags.declare("key", .text, help: "PEM private key for --cert")
     flags.declareKeepaliveFlags()
     flags.declare(
@@ -82,13 +83,13 @@ public struct AgentFlags {
   private static func declareContainers(in flags: inout FlagSet) {
     flags.declare(
       "runtime", .text,
-      help: "how to run pods that have no RuntimeClass: \"containers\", or \"process\" to run them "
-        + "directly on the host (default: the previous value; on a new node, containers if the "
-        + "host supports them)")
+      help: "how to run pods that have no RuntimeClass: \"containers\", or \"process\" to "
+        + "run them directly on the host (default: keep the current setting; a new node "
+        + "uses containers if the host supports them)")
     flags.declare(
       "host-processes", .text, default: "on",
-      help: "whether pods may run directly on the host, without a container: on or off; static "
-        + "pods are always allowed to")
+      help: "allow pods to run directly on the host, without a container: on or off; does "
+        + "not apply to static pods")
     flags.declare(
       "pod-manifest-path", .text,
       help: "directory of static pod manifests (default <dir>/manifests)")

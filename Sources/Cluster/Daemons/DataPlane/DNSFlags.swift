@@ -51,8 +51,9 @@ struct DNSFlags {
         "directory in which to cache DNS records, so that the server can start without the store")
     flags.declare(
       "agent-dir", .repeated,
-      help: "the --dir of a node agent; the DNS server reads each pod's resolv.conf there and "
-        + "tries the pod's search domains itself, so that pods send fewer queries")
+      help: "data directory (--dir) of a node agent; the DNS server reads each pod's "
+        + "resolv.conf from it and applies the search domains on the server side, so that "
+        + "pods send fewer queries")
     flags.declare(
       "metrics-address", .text, default: "127.0.0.1:9153",
       help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; port 0 selects a "

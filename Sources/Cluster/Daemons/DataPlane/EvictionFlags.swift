@@ -16,20 +16,23 @@ struct EvictionFlags {
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "system-reserved", .text, default: "memory=20%:512Mi",
-      help: "memory reserved for Keelson and the host, which pods cannot use; 20%:512Mi means the "
-        + "smaller of 20% and 512Mi; an empty value reserves nothing")
+      help: "memory reserved for Keelson and the host, which pods cannot use; an amount "
+        + "such as 20%:512Mi means 20% of total memory or 512Mi, whichever is smaller; an "
+        + "empty value reserves nothing")
     flags.declare(
       "eviction-hard", .text, default: hardDefault.joined(separator: ","),
-      help: "evict pods immediately if a resource falls below one of these thresholds; 5%:1k means "
-        + "the smaller of 5% and 1k; an empty value disables hard eviction")
+      help: "comma-separated thresholds at which pods are evicted immediately; an amount "
+        + "such as 5%:512Mi means 5% of capacity or 512Mi, whichever is smaller; an empty "
+        + "value disables hard eviction")
     flags.declare(
       "eviction-soft", .text,
-      help: "evict pods if a resource stays below one of these thresholds for "
-        + "--eviction-soft-grace-period, such as memory.available<500Mi")
+      help: "comma-separated thresholds, such as memory.available<500Mi; pods are evicted "
+        + "if a resource stays below its threshold for the time set in "
+        + "--eviction-soft-grace-period")
     flags.declare(
       "eviction-soft-grace-period", .text,
-      help: "how long each soft eviction threshold must be met before pods are evicted, such as "
-        + "memory.available=1m30s")
+      help: "grace period for each soft eviction threshold, such as memory.available=1m30s; "
+        + "pods are evicted if the resource stays below the threshold for this long")
     flags.declare(
       "eviction-max-pod-grace-period", .integer, default: "0",
       help: "maximum termination grace period in seconds for a soft eviction; if negative, the "

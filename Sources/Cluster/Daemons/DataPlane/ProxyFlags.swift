@@ -33,7 +33,8 @@ public struct ProxyFlags {
       "service-cidr", .text, default: "\(network.serviceRange)", help: "CIDR range of Service IPs")
     flags.declare(
       "proxy-mode", .text, default: "auto",
-      help: "proxy mode: ipvs, nftables or auto (IPVS if the kernel supports it)")
+      help: "proxy mode: ipvs, nftables or auto; auto uses IPVS if the kernel supports it, "
+        + "otherwise nftables")
     flags.declare(
       "ipvs-scheduler", .text, default: "wrr",
       help: "IPVS scheduling algorithm: one of \(schedulers)")

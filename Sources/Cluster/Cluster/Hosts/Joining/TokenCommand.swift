@@ -19,8 +19,8 @@ extension Command {
     var flags = FlagSet.ofCluster("keelson token create")
     flags.declare(
       "roles", .text, default: "node",
-      help: "roles that a host can join with: \"all\", or a comma-separated list of store, "
-        + "control-plane and node")
+      help: "roles allowed for hosts that join with this token: \"all\", or a "
+        + "comma-separated list of store, control-plane and node")
     flags.declare(
       "ttl", .duration,
       help: "time until the token expires (default 24h for the node role, otherwise 2h)")

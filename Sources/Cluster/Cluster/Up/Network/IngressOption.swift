@@ -19,8 +19,8 @@ struct IngressOption {
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "ingress", .text,
-      help: "nodes that serve Ingresses: \"all\", \"off\", "
-        + "or a label selector such as edge=true (default: the previous value, initially off)")
+      help: "nodes that serve Ingresses: \"all\", \"off\", or a label selector such as "
+        + "edge=true (default: keep the current setting; off for a new cluster)")
   }
 
   /// Returns nil where the flag is not given.

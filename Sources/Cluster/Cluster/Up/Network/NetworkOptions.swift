@@ -17,8 +17,8 @@ struct NetworkOptions {
       help: "encapsulation of pod traffic between nodes: none or vxlan (default none)")
     flags.declare(
       "proxy-mode", .text,
-      help: "Service proxy mode: auto, ipvs or nftables (default auto: "
-        + "IPVS if the kernel supports it)")
+      help: "Service proxy mode: ipvs, nftables or auto; auto uses IPVS if the kernel "
+        + "supports it, otherwise nftables (default auto)")
     flags.declare(
       "ipvs-scheduler", .text,
       help: "IPVS load-balancing algorithm (default wrr, weighted round robin)")
