@@ -10,8 +10,8 @@ extension Command {
     summary: "Print the version of this binary and of the running components."
   ) {
     var flags = FlagSet.ofCluster("keelson version")
-    flags.declare("client", .boolean, help: "do not list the running components")
-    flags.declare("short", .boolean, help: "print only the first line")
+    flags.declare("client", .boolean, help: "print only the version and commit of this binary")
+    flags.declare("short", .boolean, help: "print only the name and version of this binary")
     flags.declare(
       "store-format", .boolean,
       help: "print only the newest store data format that this binary supports")

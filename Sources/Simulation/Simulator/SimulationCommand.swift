@@ -17,8 +17,10 @@ public struct SimulationCommand: Sendable {
 
   public static func flags(command: String) -> FlagSet {
     var flags = FlagSet(command: command, environmentPrefixes: [])
-    flags.declare("seeds", .integer, default: "100", help: "number of random seeds to simulate")
-    flags.declare("first", .integer, default: "1", help: "first seed to simulate")
+    flags.declare(
+      "seeds", .integer, default: "100",
+      help: "number of simulation runs, each with a different seed")
+    flags.declare("first", .integer, default: "1", help: "random seed of the first run")
     flags.declare(
       "scenario", .text, default: "all",
       help: "scenario to run: store, members (member replacement), access (users and locks), "
@@ -27,14 +29,14 @@ public struct SimulationCommand: Sendable {
     flags.declare("story", .text, help: "run only this test of the workloads scenario: \(stories)")
     flags.declare(
       "undisturbed", .boolean, default: "false",
-      help: "do not inject faults (control-plane and workloads scenarios)")
+      help: "do not inject faults in the control-plane and workloads scenarios")
     flags.declare(
       "verbose", .boolean, default: "false",
       help: "print every store revision and simulator log message")
     flags.declare(
       "planted", .text,
-      help: "enable a deliberate bug and run seeds until it is detected: "
-        + "a bug name, store, control-plane, or all")
+      help: "inject deliberate bugs to verify that the simulation detects them (debug builds); "
+        + "specify one bug by name, or a group of bugs: store, control-plane or all")
     return flags
   }
 

@@ -23,12 +23,12 @@ package enum ReconcileCommand {
     var flags = FlagSet(storeClient: command, operands: operands)
     flags.declare(
       "desired", .text,
-      help: "key prefix of the desired state; the program receives the value of each key on "
+      help: "key prefix to watch; the program receives the value of each key on "
         + "standard input")
     flags.declare(
       "actual", .text,
-      help: "key prefix under which the program's output is stored; a key with no matching key "
-        + "under --desired is deleted")
+      help: "key prefix under which the program's output is stored; an output key is deleted "
+        + "if the matching key under --desired does not exist")
     flags.declare(
       "concurrency", .integer, default: "\(defaults.concurrency)",
       help: "maximum number of keys to reconcile concurrently")
@@ -40,7 +40,8 @@ package enum ReconcileCommand {
       help: "leader election lease duration; a standby replica takes over this long after the "
         + "leader crashes")
     flags.declare(
-      "resync", .duration, help: "interval at which unchanged keys are reconciled again")
+      "resync", .duration,
+      help: "interval at which unchanged keys are reconciled again (default: never)")
     flags.declare(
       "metrics-address", .text, default: "127.0.0.1:10270",
       help: "listen address for /metrics, /healthz and /readyz")

@@ -6,7 +6,7 @@ import Linux
 extension FlagSet {
   /// Declares the flags of a command that connects to the API server as kubectl does.
   public mutating func declareAPIAccess() {
-    declare("dir", .text, help: "cluster directory whose admin kubeconfig is used")
+    declare("dir", .text, help: "connect with the admin kubeconfig in this cluster directory")
     declare(
       "kubeconfig", .text,
       help: "kubeconfig file (default: $KUBECONFIG, then this host's cluster, then ~/.kube/config)")

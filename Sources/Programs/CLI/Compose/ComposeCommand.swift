@@ -15,7 +15,9 @@ extension Command {
       ]),
     name: "compose", arrange: withVerbFirst)
 
-  private static let composeUp = composeVerb("up", "Create or update the services.") { flags in
+  private static let composeUp = composeVerb(
+    "up", "Create or update the services in a Compose file, and start them."
+  ) { flags in
     flags.declare(
       "detach", letter: "d", .boolean,
       help: "exit when all services have started, and leave them running")
@@ -43,7 +45,7 @@ extension Command {
     flags.declare("volume-size", .text, default: "10Gi", help: "size of each new volume")
     flags.declare(
       "wait-timeout", .text, default: "10m",
-      help: "timeout for each startup step, in seconds or as a duration")
+      help: "timeout for each step of starting the services, such as 90 (seconds) or 5m")
   } run: {
     try await $0.up()
   }

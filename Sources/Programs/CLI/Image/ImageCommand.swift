@@ -32,7 +32,7 @@ extension Command {
   }
 
   private static let imageBuild = Command(
-    "build", summary: "Build an image from programs on this host and their libraries.",
+    "build", summary: "Build an image from local executables and their shared libraries.",
     operands: .files
   ) {
     var flags = ImageVerb.flags("build", operands: "NAME --from-host PROGRAM...")
@@ -108,7 +108,7 @@ extension Command {
   }
 
   private static let imageRemove = Command(
-    "rm", aliases: ["remove"], summary: "Remove images that are not used by any pod.",
+    "rm", aliases: ["remove"], summary: "Remove the specified images, unless a pod uses them.",
     operands: .images
   ) {
     ImageVerb.flags("rm", operands: "NAME|ID...")

@@ -19,11 +19,13 @@ struct AdmissionAccess: AdmissionClient {
   static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "master", .repeated,
-      help: "HOST:PORT of API servers, used only for changes that an admission webhook must "
-        + "check (default: this cluster's)")
+      help: "API server address, as HOST:PORT; used only for changes that require an "
+        + "admission webhook or policy (default: this cluster's API servers)")
     flags.declare("api-cacert", .text, help: "CA certificate file for verifying the API servers")
     flags.declare(
-      "api-cert", .text, help: "client certificate file for the API servers, with O=system:masters")
+      "api-cert", .text,
+      help: "client certificate file for the API servers; its user must be in the "
+        + "system:masters group")
     flags.declare("api-key", .text, help: "private key file for --api-cert")
   }
 

@@ -18,9 +18,11 @@ extension Command {
       "server-side", .boolean,
       help: "use server-side apply, which tracks the owner of each field")
     flags.declare(
-      "force-conflicts", .boolean, help: "with --server-side: overwrite fields owned by others")
+      "force-conflicts", .boolean,
+      help: "with --server-side: overwrite fields owned by other field managers")
     flags.declare(
-      "field-manager", .text, help: "name of the field manager (default: the same as kubectl)")
+      "field-manager", .text,
+      help: "name of the field manager (default: the name that kubectl apply uses)")
     flags.declare(
       "wait", .boolean, help: "wait until the objects are ready, and print their progress")
     flags.declare(

@@ -10,7 +10,8 @@ import StoreClient
 
 extension Command {
   static let delete = Command(
-    "delete", summary: "Delete objects by file, or by kind and name.", operands: .objects
+    "delete", summary: "Delete objects specified by manifest file, or by kind and name.",
+    operands: .objects
   ) {
     var flags = ObjectCommand.flags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
     ObjectCommand.declareFiles(&flags)

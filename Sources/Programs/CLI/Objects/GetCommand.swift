@@ -11,7 +11,7 @@ import StoreClient
 
 extension Command {
   static let get = Command(
-    "get", summary: "List or print objects, such as pods and Deployments.", operands: .objects
+    "get", summary: "Show one or more objects, such as pods and Deployments.", operands: .objects
   ) {
     var flags = ObjectCommand.flags("get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "list objects in all namespaces")

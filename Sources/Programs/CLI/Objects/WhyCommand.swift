@@ -15,7 +15,9 @@ extension Command {
     operands: .objects
   ) {
     var flags = ObjectCommand.flags("why", operands: "(NAME | KIND/NAME... | KIND NAME...)")
-    flags.declare("all", .boolean, help: "also show the scheduler's result or score for each node")
+    flags.declare(
+      "all", .boolean,
+      help: "also show why the scheduler rejects each node or, if the pod fits, each node's score")
     flags.declare(
       "scheduler-config", .text, help: "scheduler configuration file (default: this cluster's)")
     return flags

@@ -9,7 +9,7 @@ extension Command {
     name: "app")
 
   private static let appNew = Command(
-    "new", summary: "Build, deploy and expose an application, or update it.",
+    "new", summary: "Build and deploy a new or changed application, and expose it.",
     operands: .files
   ) {
     var flags = FlagSet(command: "keelson app new", operands: "DIR")
@@ -18,7 +18,8 @@ extension Command {
     flags.declare(
       "namespace", letter: "n", .text,
       help: "namespace to deploy to (default: from the kubeconfig context)")
-    flags.declare("file", letter: "f", .text, help: "path of the Dockerfile, relative to DIR")
+    flags.declare(
+      "file", letter: "f", .text, help: "path of the Dockerfile, relative to the source directory")
     flags.declare("target", .text, help: "Dockerfile stage to build (default: the last stage)")
     flags.declare("build-arg", .repeated, help: "value of a Dockerfile ARG, as NAME=VALUE")
     flags.declare(
@@ -26,7 +27,8 @@ extension Command {
     flags.declare(
       "port", .text, help: "port that the application listens on (default: from EXPOSE)")
     flags.declare(
-      "host", .text, help: "create an Ingress for this host name instead of a node port")
+      "host", .text,
+      help: "expose the application with an Ingress for this host name (default: use a NodePort)")
     flags.declare(
       "timeout", .duration, default: "2m",
       help: "maximum time to wait for the rollout after the build")

@@ -33,7 +33,7 @@ extension Command {
   }
 
   private static let pipelineLogs = Command(
-    "logs", summary: "Show the logs of a release (a pipeline run), by default the latest."
+    "logs", summary: "Show the logs of the latest or a specified release (pipeline run)."
   ) {
     releaseFlags("logs")
   } run: { flags, arguments in
@@ -62,7 +62,8 @@ extension Command {
     var flags = FlagSet(command: "keelson pipeline serve")
     flags.declareAddOnProcess()
     flags.declare(
-      "listen", .text, help: "IP address and port on which builds reach the image registry")
+      "listen", .text,
+      help: "listen address (IP:PORT) of the proxy that builds use to access the image registry")
     flags.declare(
       "cert-dir", .text, help: "directory that contains ca.crt, serving.crt and serving.key")
     return flags

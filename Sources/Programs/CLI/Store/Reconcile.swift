@@ -3,7 +3,7 @@ import KeelsonReconciler
 
 extension Command {
   static let reconcile = Command(
-    "reconcile", summary: "Run a program for each key under a prefix and store its output.",
+    "reconcile", summary: "Watch keys, run a program on changes, and write its output to keys.",
     operands: .files, flags: { ReconcileCommand.programFlags },
     run: { _, arguments in ReconcileCommand.runProgram(arguments) })
 }

@@ -8,7 +8,7 @@ import Linux
 extension Command {
   static let service = Command(
     CommandTable(
-      program: "keelson service", summary: "Manage services with Docker Swarm commands.",
+      program: "keelson service", summary: "Manage services with Docker Swarm-compatible commands.",
       rows: [
         serviceCreate, serviceList, serviceTasks, serviceInspect, serviceLogs, serviceScale,
         serviceUpdate, serviceRollback, serviceRemove,
@@ -77,7 +77,7 @@ extension Command {
   }
 
   private static let serviceUpdate = swarm(
-    "service update SERVICE", "Update a service with a rolling update."
+    "service update SERVICE", "Change a service's settings with a rolling update."
   ) { flags in
     flags.declare("rollback", .boolean, help: "roll back to the previous service specification")
     declareSpec(in: &flags, forUpdate: true)

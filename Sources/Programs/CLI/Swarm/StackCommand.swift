@@ -7,7 +7,7 @@ extension Command {
   static let stack = Command(
     CommandTable(
       program: "keelson stack",
-      summary: "Manage stacks with Docker Swarm commands.",
+      summary: "Manage stacks with Docker Swarm-compatible commands.",
       rows: [stackDeploy, stackList, stackTasks, stackServices, stackRemove]),
     name: "stack")
 
@@ -20,7 +20,7 @@ extension Command {
       "prune", .boolean, help: "remove services that are not defined in the Compose file")
     flags.declare(
       "resolve-image", .text, default: "always",
-      help: "if \"never\", use images that are already on a node instead of pulling them again")
+      help: "whether to pull a `latest` image that the node already has: \"always\" or \"never\"")
     SwarmFlags.wait(&flags, detaches: true)
     SwarmFlags.registry(&flags)
   } run: { call in

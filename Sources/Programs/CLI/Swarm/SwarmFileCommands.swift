@@ -37,7 +37,7 @@ extension Command {
       }
     }
     let table = CommandTable(
-      program: "keelson \(noun)", summary: "Manage \(noun)s with Docker Swarm commands.",
+      program: "keelson \(noun)", summary: "Manage \(noun)s with Docker Swarm-compatible commands.",
       rows: [create, list, inspect, remove],
       substitutes: kind == .config
         ? ["view": "'kubectl config view'", "use-context": "'kubectl config use-context'"] : [:])

@@ -13,7 +13,8 @@ extension Command {
   }
 
   private static let nodeTasks = swarm(
-    "node ps [NODE...]", "List the tasks on nodes.", flags: SwarmFlags.tasks
+    "node ps [NODE...]", "List the Swarm tasks (service replicas) on nodes.",
+    flags: SwarmFlags.tasks
   ) { call in
     let nodes = try await call.swarm.nodes()
     let names = try (call.operands.isEmpty ? ["self"] : call.operands).map {
@@ -30,9 +31,14 @@ extension Command {
     try await call.inspect { try nodes.find($0).inspection }
   }
 
-  private static let nodeUpdate = swarm("node update NODE", "Label, pause or drain a node.") {
+  private static let nodeUpdate = swarm(
+    "node update NODE", "Change a node's labels or availability."
+  ) {
     flags in
-    flags.declare("availability", .text, help: "node availability: active, pause or drain")
+    flags.declare(
+      "availability", .text,
+      help: "node availability: active (schedulable), pause (cordoned) or drain (cordoned, "
+        + "and its Swarm tasks are stopped)")
     flags.declare("label-add", .repeated, help: "add a node label, as KEY=VALUE")
     flags.declare("label-rm", .repeated, help: "remove the node label with this key")
   } run: { call in

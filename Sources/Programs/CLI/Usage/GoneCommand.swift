@@ -13,7 +13,8 @@ extension Command {
   ) {
     var flags = FlagSet.ofReport("gone", operands: "[POD | KIND/OWNER]", isNamespaced: true)
     flags.declare(
-      "limit", .text, help: "maximum number of pods to show (default 500, or 5 with a pod name)")
+      "limit", .text,
+      help: "maximum number of pods to show (default 500, or 5 if you specify a pod name)")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in

@@ -11,7 +11,9 @@ extension Command {
       rows: [topPool, topNodes, topPods]),
     name: "top")
 
-  private static let topPool = Command("pool", summary: "Show the total resources of all nodes.") {
+  private static let topPool = Command(
+    "pool", summary: "Show resource capacity, requests and usage for the whole cluster."
+  ) {
     .ofReport("top pool", operands: "", isNamespaced: false)
   } run: { flags, arguments in
     runTop(flags, arguments) { values, survey in
@@ -20,7 +22,8 @@ extension Command {
   }
 
   private static let topNodes = Command(
-    "nodes", aliases: ["node", "no"], summary: "Show the resources of each node."
+    "nodes", aliases: ["node", "no"],
+    summary: "Show the resource capacity, requests and usage of each node."
   ) {
     var flags = FlagSet.ofReport("top nodes", operands: "[NAME]", isNamespaced: false)
     flags.declare("sort-by", .text, help: "sort by \(nodeOrders)")

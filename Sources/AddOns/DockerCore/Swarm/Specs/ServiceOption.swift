@@ -25,12 +25,38 @@ struct ServiceOption {
 
   private static let ignored = "ignored; accepted for Docker compatibility"
 
+  /// The help of the `-add` flag of `service update`.
+  var additionHelp: String { help == Self.ignored ? help : "add \(help)" }
+
+  /// The help of the `-rm` flag of `service update`.
+  var removalHelp: String { Self.removalHelps[flag] ?? help }
+
+  private static let removalHelps = [
+    "env": "remove the environment variable with this name",
+    "publish": "remove the published port that has this container port",
+    "expose": "remove this port from the service's virtual IP",
+    "mount": "remove the mount at this path in the container",
+    "secret": "remove the secret with this name from the service",
+    "config": "remove the config with this name from the service",
+    "network": "detach the service from this network",
+    "container-label": "remove the container label with this key",
+    "sysctl": "remove the kernel parameter with this name",
+    "host": "remove the /etc/hosts entry for this host name",
+    "group": "remove this supplementary group ID",
+    "dns-search": "remove this DNS search domain",
+    "dns-option": "remove this DNS resolver option",
+    "label": "remove the service label with this key",
+    "constraint": "remove a placement constraint, such as node.role==worker",
+    "placement-pref": "remove a placement preference, as spread=node.labels.KEY",
+  ]
+
   private static let container: [ServiceOption] = [
     Self(
       "env", "e", at: "environment", .collection(.assignments),
       help: "an environment variable, as KEY[=VALUE]"),
     Self(
-      "publish", "p", at: "ports", .collection(.ports), help: "a published port, such as 8080:80"),
+      "publish", "p", at: "ports", .collection(.ports),
+      help: "a published port, as PUBLISHED_PORT:CONTAINER_PORT, such as 8080:80"),
     Self(
       "expose", at: "expose", .collection(.texts),
       help: "a port to expose on the service's virtual IP"),
@@ -55,8 +81,8 @@ struct ServiceOption {
     Self("group", at: "group_add", .collection(.texts), help: "a supplementary group ID"),
     Self("dns-search", at: "dns_search", .collection(.texts), help: "a DNS search domain"),
     Self("dns-option", at: "dns_opt", .collection(.texts), help: "a DNS resolver option"),
-    Self("dns", at: "dns", .collection(.texts), help: "a DNS server (ignored)"),
-    Self("ulimit", at: "ulimits", .collection(.assignments), help: "a ulimit (ignored)"),
+    Self("dns", at: "dns", .collection(.texts), help: Self.ignored),
+    Self("ulimit", at: "ulimits", .collection(.assignments), help: Self.ignored),
     Self("log-driver", at: "logging.driver", help: Self.ignored),
     Self("log-opt", at: "logging.options", help: Self.ignored),
     Self("entrypoint", at: "entrypoint", help: "command that overrides the image's ENTRYPOINT"),
@@ -106,10 +132,11 @@ struct ServiceOption {
       help: "a placement constraint, such as node.role==worker"),
     Self(
       "placement-pref", at: "deploy.placement.preferences", .collection(.preferences),
-      help: "a node label to spread tasks evenly over, as spread=node.labels.KEY"),
+      help: "a placement preference; spread=node.labels.KEY spreads tasks evenly across "
+        + "the values of that node label"),
     Self(
       "replicas-max-per-node", at: "deploy.placement.max_replicas_per_node",
-      help: "maximum number of tasks per node: 1, or 0 for no limit"),
+      help: "maximum number of tasks per node; only 1 and 0 (no limit) are supported"),
     Self(
       "endpoint-mode", at: "deploy.endpoint_mode",
       help: "endpoint mode: \"vip\" (virtual IP) or \"dnsrr\" (DNS round robin)"),
@@ -134,7 +161,7 @@ struct ServiceOption {
     let keys: KeyValuePairs = [
       "parallelism": "number of tasks to replace at a time, or 0 for all (default 1)",
       "order": "\(verb) order: \"stop-first\" (stop the old task first) or \"start-first\"",
-      "delay": "delay between task replacements",
+      "delay": "delay between task replacements during the \(verb)",
       "monitor": "how long each new task must stay ready during the \(verb) (default 2s)",
       "failure_action": "action if the \(verb) fails: \"pause\" or \"rollback\"",
       "max_failure_ratio": Self.ignored,

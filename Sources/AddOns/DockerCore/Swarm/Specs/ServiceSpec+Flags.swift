@@ -17,8 +17,8 @@ extension ServiceSpec {
       case .text: flags.declare(name, letter: letter, .text, help: help)
       case .boolean: flags.declare(name, letter: letter, .boolean, help: help)
       case .collection where forUpdate:
-        flags.declare(name + "-add", .repeated, help: "add \(help)")
-        flags.declare(name + "-rm", .repeated, help: "remove a value that was set with --\(name)")
+        flags.declare(name + "-add", .repeated, help: option.additionHelp)
+        flags.declare(name + "-rm", .repeated, help: option.removalHelp)
       case .collection: flags.declare(name, letter: letter, .repeated, help: help)
       }
     }
