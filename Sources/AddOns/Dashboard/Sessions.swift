@@ -48,7 +48,7 @@ struct Sessions: Sendable {
   func signIn(_ request: APIRequest) async throws -> APIResponse {
     guard let link = request.fields["keelson-page-link"]?.text,
       let credentials = try await links.credentials(under: link), try await links.remove(link)
-    else { throw Self.unauthorized("this link has already been used or has expired") }
+    else { throw Self.unauthorized("this sign-in link has already been used or has expired") }
     let (cookie, key) = (Self.newSecret(), Self.newSecret())
     let secret = DashboardCookie.sessionSecret(cookie: cookie, key: key)
     try await sessions.put(credentials, under: secret, for: Self.sessionSeconds)
@@ -69,7 +69,10 @@ struct Sessions: Sendable {
   func credentials(of request: APIRequest) async throws -> DashboardCredentials {
     guard let secret = DashboardCookie(of: request).sessionSecret,
       let credentials = try await sessions.credentials(under: secret)
-    else { throw Self.unauthorized("the session has expired or was signed out") }
+    else {
+      throw Self.unauthorized(
+        "the dashboard session has expired or you signed out; run `keelson dashboard` to sign in")
+    }
     return credentials
   }
 

@@ -40,7 +40,9 @@ actor WhyReport {
     guard let kind = Kind.all.first(where: { $0.plural == asked.target["resource"] }),
       let name = asked.target["name"], !name.isEmpty
     else {
-      throw .badRequest("specify a built-in object, such as ?resource=pods&namespace=a&name=b")
+      throw .badRequest(
+        "the query must specify a built-in resource type and an object name, "
+          + "such as ?resource=pods&namespace=default&name=web")
     }
     let namespace = kind.isNamespaced ? asked.target["namespace"] ?? "default" : ""
     try asked.check(AccessAttributes("get", kind, in: namespace, name: name))

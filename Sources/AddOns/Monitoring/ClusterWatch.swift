@@ -79,7 +79,8 @@ final class ClusterWatch {
     if let lastComplaint, loop.now - lastComplaint < Self.complaintInterval { return }
     lastComplaint = loop.now
     logger.warn(
-      "watch failed; keeping the current scrape targets", ["path": path, "reason": failure])
+      "failed to watch the API server for scrape targets; keeping the current targets",
+      ["path": path, "reason": failure])
   }
 
   private func discoverSoon() {
@@ -112,7 +113,9 @@ final class ClusterWatch {
           try await client.create(problem.event(at: Machine.wallTime()), in: problem.eventsPath)
         }
       } catch {
-        logger.warn("failed to create an Event", ["reason": "\(error)"])
+        logger.warn(
+          "failed to create an Event that reports an invalid scrape configuration",
+          ["reason": "\(error)"])
       }
     }
   }

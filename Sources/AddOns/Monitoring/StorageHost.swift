@@ -72,7 +72,8 @@ final class StorageHost {
     host.onStep = { _ in hasStepped = true }
     loop.submitLocally { [host] in host.take(.tick) }
     if !loop.run(atMost: Self.closeTimeMax, until: { hasStepped && host.core.isDurable }) {
-      logger.warn("failed to write the most recent samples to disk")
+      logger.warn(
+        "timed out writing metrics to disk during shutdown; the most recent samples may be lost")
     }
     host.close()
     disk.close()

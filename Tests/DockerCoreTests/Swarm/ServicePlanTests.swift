@@ -38,7 +38,7 @@ import Testing
   @Test(arguments: [
     ("--constraint node.role=manager", "ATTRIBUTE==VALUE"), ("-p 6443:80", "a system service"),
     ("-p 127.0.0.1:80:80", "on all nodes"), ("--mode replicated-job", "always restart"),
-    ("--mode global --mount src=data,dst=/data", "cannot use a named volume"),
+    ("--mode global --mount src=data,dst=/data", "a named volume in a global service"),
     ("--secret key", "no such secret"),
     ("--mount dst=/data,sorce=data", "did you mean `source`"), ("--replicas -1", "an integer"),
     ("--mount src=data,dst=/data --constraint node.labels.disk==ssd", "no active node"),

@@ -27,7 +27,7 @@ class Tasks(OffersCase):
         framework.status("Grüße 1", "TASK_FINISHED")
         self.assertIn("status 3", framework.status("bad", "TASK_FAILED")["message"])
         self.assertIn("absent", framework.status("imageless", "TASK_FAILED")["message"])
-        self.assertIn("but the offer has", framework.status("greedy", "TASK_ERROR")["message"])
+        self.assertIn("than remain in the offer", framework.status("greedy", "TASK_ERROR")["message"])
         self.assertIn("[5].command.uris", framework.status("fetching", "TASK_ERROR")["message"])
         offer.accept([task("again")])
         lost = framework.status("again", "TASK_LOST")

@@ -70,7 +70,7 @@ extension Discovery {
     ("relabelings: [{action: hashmod}]", "relabelings[0].action is hashmod"),
     ("metricRelabelings: [{action: drop, regex: '['}]", "metricRelabelings[0].regex"),
     ("relabelings: [{targetLabel: __address__, replacement: '192.0.2.1:80'}]", "not 192.0.2.1"),
-    (#"tlsConfig: {serverName: "a\nb"}"#, "a single line"),
+    (#"tlsConfig: {serverName: "a\nb"}"#, "contains a line break"),
   ])
   func `an endpoint that cannot work is told`(endpoint: String, words: String) throws {
     var cluster = try SampleCluster()

@@ -62,7 +62,8 @@ struct BuildContext {
     sizeBytes += status.size
     guard fileCount <= Self.filesMax, sizeBytes <= Self.gibibytesMax << 30 else {
       throw BuildFailure(
-        "\(folder) exceeds the limit of \(Self.filesMax) files or \(Self.gibibytesMax) GiB; "
+        "the build context \(folder) exceeds the limit of \(Self.filesMax) files "
+          + "or \(Self.gibibytesMax) GiB; "
           + "exclude unneeded files in .dockerignore")
     }
     let frame = TarWriter.file(entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)
@@ -72,7 +73,8 @@ struct BuildContext {
       parts.append {
         let part = try reading(path) { try Files.open($0, .read).read(count, at: offset) }
         guard part.count == count else {
-          throw BuildFailure("\(path) was truncated during the upload")
+          throw BuildFailure(
+            "\(path) was truncated during the upload of the build context; run the build again")
         }
         return part
       }

@@ -80,10 +80,14 @@ public final class RegistryPod {
   private func repairStorage() {
     do {
       for path in try storage.repair() {
-        logger.warn("repaired a partially written file", ["path": path])
+        logger.warn(
+          "repaired or removed a file that an interrupted image push left incomplete",
+          ["path": path])
       }
     } catch {
-      logger.error("failed to repair the registry storage", ["error": "\(error)"])
+      logger.error(
+        "failed to repair the files of interrupted image pushes; starting the registry anyway",
+        ["error": "\(error)"])
     }
   }
 

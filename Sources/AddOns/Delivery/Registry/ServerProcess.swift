@@ -66,7 +66,9 @@ final class ServerProcess {
         do {
           try storage.markUsed(digest)
         } catch {
-          logger.error("failed to mark a blob as used", ["digest": digest, "error": error])
+          logger.error(
+            "failed to update the last-used time of an image blob, which garbage collection uses",
+            ["digest": digest, "error": error])
         }
       }
     }

@@ -113,7 +113,8 @@ public struct ProjectStart: Sendable {
     case .reached(let state): access.tell("\(service.name) \(state)")
     case .failed(let reason): throw service.field.refusal("not \(goal.word): \(reason)")
     case .waiting(let state):
-      throw service.field.refusal("timed out before the service was \(goal.word): \(state)")
+      throw service.field.refusal(
+        "timed out before the service was \(goal.word) (last status: \(state))")
     }
   }
 
@@ -131,7 +132,8 @@ public struct ProjectStart: Sendable {
     try await access.remove([pod.address])
     guard seeder.isFinished else {
       throw service.field.refusal(
-        "cannot initialize the service's volumes from its image: \(seeder.statusText)")
+        "the pod that copies the image's files into the service's new volumes did not finish "
+          + "(last status: \(seeder.statusText))")
     }
     if seeder.state != .exited(code: 0) {
       let message =

@@ -29,7 +29,8 @@ extension SwarmSession {
       guard try await client.wait(for: pods(of: spec), within: limit, until: \.isEmpty) != nil
       else {
         throw APIFailure(
-          "tasks of \(spec.name) are still terminating; run `keelson why` for details")
+          "timed out waiting for the tasks (pods) of service \(spec.name) to terminate; "
+            + "run `keelson why` for details")
       }
     }
   }

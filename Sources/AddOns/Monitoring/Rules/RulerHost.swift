@@ -77,7 +77,9 @@ final class RulerHost {
       for await change in client.follow(path) {
         if case .interrupted(let failure) = change {
           if !isInterrupted {
-            logger.warn("failed to watch alerting objects", ["path": path, "reason": failure])
+            logger.warn(
+              "failed to watch the API server for alerting configuration; retrying",
+              ["path": path, "reason": failure])
           }
           isInterrupted = true
         } else {
@@ -138,7 +140,9 @@ final class RulerHost {
       do {
         try await client.create(complaint.event(at: Machine.wallTime()), in: path)
       } catch {
-        logger.warn("failed to create an Event", ["reason": "\(error)"])
+        logger.warn(
+          "failed to create an Event that reports a rule or notification problem",
+          ["reason": "\(error)"])
       }
     }
   }

@@ -12,7 +12,8 @@ extension JSONField {
   func milliseconds(atLeast least: Int64 = 0) throws(JSONFieldError) -> Int64? {
     guard !text.isEmpty else { return nil }
     guard let duration = Milliseconds.ofDuration(text) else {
-      throw error("\(GoText.quoted(text)) is not a valid duration, such as 30s, 5m or 1h30m")
+      throw error(
+        "\(GoText.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m")
     }
     guard duration >= least else { throw error("must be at least \(least / 1000)s") }
     return duration

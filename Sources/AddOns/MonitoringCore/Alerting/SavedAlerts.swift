@@ -23,7 +23,7 @@ public struct SavedAlerts: Sendable {
   public init(_ bytes: Bytes) throws {
     let file = JSONField(try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
     guard file["version"].value == Self.version else {
-      throw file["version"].error("only version \(Self.version.text()) is supported")
+      throw file["version"].error("only file format version \(Self.version.text()) is supported")
     }
     groups = try file["groups"].members { group in
       GroupState(rules: try group.members { RuleState(alerts: try $0.elements.map(Alert.init)) })

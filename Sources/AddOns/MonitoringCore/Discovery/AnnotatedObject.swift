@@ -65,7 +65,8 @@ struct AnnotatedObject {
     }
     guard all.isEmpty || !named.isEmpty else {
       throw Objection(
-        "\(Self.prefix)port is \(GoText.quoted(wanted)): expected a port number or a port name")
+        "the annotation \(Self.prefix)port is \(GoText.quoted(wanted)), "
+          + "which is not a port number or the name of a declared port")
     }
     return named
   }

@@ -63,7 +63,9 @@ public struct Discovery: Sendable {
     do throws(Objection) {
       let found = try find()
       guard targets.count + found.count <= Self.targetsMax else {
-        throw Objection("the limit of \(Self.targetsMax) scrape targets would be exceeded")
+        throw Objection(
+          "this object's targets would exceed the cluster's limit of "
+            + "\(Self.targetsMax) scrape targets")
       }
       targets += found
     } catch {

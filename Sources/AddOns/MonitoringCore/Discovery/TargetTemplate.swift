@@ -47,7 +47,7 @@ struct TargetTemplate {
     let path = labels["__metrics_path__"].drop { $0 == "/" }
     let text = "\(labels["__scheme__"])://\(labels["__address__"])/\(path)\(query.encoded)"
     guard let url = URL(scraping: text) else {
-      throw Objection("\(GoText.quoted(text)) is not a valid HTTP or HTTPS URL")
+      throw Objection("the scrape URL \(GoText.quoted(text)) is not a valid HTTP or HTTPS URL")
     }
     return url
   }
@@ -58,12 +58,17 @@ struct TargetTemplate {
     let status = candidate.pod?.status ?? .null
     guard let address = IPAddress(host), [candidate.address, status.text("hostIP")].contains(host)
     else {
-      throw Objection("__address__ must be the address of the endpoint or its node, not \(host)")
+      throw Objection(
+        "the __address__ label must have the IP address of the endpoint or its node, not \(host)")
     }
     // Pods that are processes have the loopback's address.
     let isOwnLoopback = address.isLoopback && host == status.text("podIP")
     guard isOwnLoopback || address.isOpenToAllNamespaces
-    else { throw Objection("\(host) is not an allowed address for a scrape target") }
+    else {
+      throw Objection(
+        "\(host) is not an allowed address for a scrape target; "
+          + "loopback, link-local, multicast and cloud metadata addresses are blocked")
+    }
   }
 }
 

@@ -43,7 +43,9 @@ public struct WebhookTarget: Sendable {
       guard let url = URL(scraping: try credentials.url() ?? webhook.text("url")),
         let port = url.effectivePort
       else {
-        throw Objection("the webhook URL is invalid; to use a password, set httpConfig.basicAuth")
+        throw Objection(
+          "the webhook URL must be a valid HTTP or HTTPS URL without a user name or password "
+            + "(set credentials in httpConfig.basicAuth)")
       }
       let service = ServiceName(url.host, seenFrom: namespace)
       if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }

@@ -24,7 +24,7 @@ struct Gate: Hashable {
   {
     if analysis["templates"].isPresent {
       throw analysis["templates"].error(
-        "AnalysisTemplates are not supported; list the `metrics` inline instead")
+        "AnalysisTemplates are not supported; replace `templates` with a `metrics` list")
     }
     try analysis.allow(["metrics"] + others)
     let gates = try analysis["metrics"].entries().map(Gate.init)
@@ -38,14 +38,18 @@ struct Gate: Hashable {
       try field.allow(shared)
       try provider["job"].allow(["spec"])
       let spec = provider["job"]["spec"]
-      guard spec["template"].isPresent else { throw spec.expected("a Job spec with a template") }
+      guard spec["template"].isPresent else {
+        throw spec.error("the Job's pod `template` is required")
+      }
       check = .job(spec.value)
     } else {
       try field.allow(shared + ["successCondition", "interval", "count", "failureLimit"])
       try provider["prometheus"].allow(["query"])
       let query = provider["prometheus"]["query"]
       guard try !Placeholders().fill(query.text()).contains("{{") else {
-        throw query.error("unknown placeholder; use {{canary}}, {{stable}} or {{namespace}}")
+        throw query.error(
+          "the query has an unknown {{...}} placeholder; "
+            + "use {{canary}}, {{stable}} or {{namespace}}")
       }
       check = try .query(query.text(), SuccessCondition(field["successCondition"]))
     }

@@ -35,7 +35,8 @@ extension LongSyntax {
     else { throw field.expected("ports from 1 to 65535, as in 8080:80") }
     guard last - first < rangePortsMax else {
       throw field.refusal(
-        "a port range can have at most \(rangePortsMax) ports; use `network_mode: host`")
+        "a port range can have at most \(rangePortsMax) ports; "
+          + "use a smaller range or `network_mode: host`")
     }
     return Int(first)...Int(last)
   }

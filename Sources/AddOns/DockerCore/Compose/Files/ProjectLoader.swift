@@ -85,7 +85,8 @@ public struct ProjectLoader {
     for file in project.services.flatMap(\.files) where !file.isExternal {
       let bytes = try content(of: file.definition)
       guard bytes.count <= 1 << 20 else {
-        throw file.definition.refusal("the content is larger than 1 MiB; use a bind mount instead")
+        throw file.definition.refusal(
+          "this secret or config is larger than 1 MiB; use a bind mount instead")
       }
       contents[file.object] = bytes
     }

@@ -13,7 +13,8 @@ public struct Build: Hashable, Sendable {
   init(_ field: Field) throws(Finding) {
     context = try field.required("context").text()
     guard context.hasPrefix(bytes: "/") else {
-      throw field.unsupported("the build context must be a local directory; clone \(context)")
+      throw field.unsupported(
+        "a remote build context; clone \(context) and set `context` to the local directory")
     }
     dockerfile = try field["dockerfile"]?.text() ?? "Dockerfile"
     arguments = try field["args"]?.dictionary() ?? [:]

@@ -36,7 +36,7 @@ public struct Dependency: Sendable {
     for entry in try service["volumes_from"]?.list() ?? [] {
       let text = try entry.text()
       guard !text.hasPrefix("container:") else {
-        throw entry.unsupported("`volumes_from` can only refer to a service in this project")
+        throw entry.unsupported("a `container:` reference; specify a service in this project")
       }
       all.append(
         Dependency(service: text.trimmingPrefix("service:").cut(at: ":").head, field: entry))

@@ -25,7 +25,8 @@ public struct Port: Hashable, Sendable {
     }
     // A node port would be open at all addresses.
     if published == nil, let hostAddress {
-      throw field.unsupported("host IP \(hostAddress) requires an explicit host port")
+      throw field.unsupported(
+        "host IP \(hostAddress) without a host port; specify the host port or remove the IP")
     }
   }
 

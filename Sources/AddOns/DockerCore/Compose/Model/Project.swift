@@ -75,7 +75,8 @@ public struct Project: Sendable {
     added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
     if let twin = services.first(where: { $0.objectName == added.objectName }) {
       throw field.refusal(
-        "conflicts with \(twin.name): both have the Kubernetes name \(added.objectName); rename one"
+        "this service and service \(twin.name) would both have the Kubernetes name "
+          + "\(added.objectName); rename one of them"
       )
     }
     services.append(added)

@@ -88,7 +88,7 @@ public struct Service: Sendable {
     case ("on-failure", let count):
       let limit = count.map { field.with(.string($0)) } ?? policy?["max_attempts"]
       return .onFailure(retries: try limit?.integer())
-    default: throw field.expected("no, always, on-failure or unless-stopped")
+    default: throw field.expected("`no`, `always`, `on-failure` or `unless-stopped`")
     }
   }
 

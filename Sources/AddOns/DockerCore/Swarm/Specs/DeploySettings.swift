@@ -15,7 +15,9 @@ struct DeploySettings {
   init(_ service: Service) throws(Finding) {
     let deploy = service.field["deploy"]
     guard service.image != nil else {
-      throw service.field.refusal("`image` is required; push the image to a registry first")
+      throw service.field.refusal(
+        "`image` is required, because stacks do not build images; "
+          + "push the image to a registry and set `image`")
     }
     placement = try Placement(deploy?["placement"])
     update = try UpdatePolicy(deploy?["update_config"])
@@ -31,7 +33,7 @@ struct DeploySettings {
         let address = port["host_ip"], address.json != "0.0.0.0"
       else { continue }
       throw port.unsupported(
-        "a host IP requires `mode: host`, because the routing mesh opens the port on all nodes")
+        "a host IP on a port that is published on all nodes; remove the IP or set `mode: host`")
     }
     let texts =
       [service.field["hostname"]].compactMap(\.self) + (service.field["environment"]?.members ?? [])
@@ -48,7 +50,7 @@ struct DeploySettings {
     }
     if let mount = service.mounts.first(where: { $0.volume != nil }) {
       throw mode.unsupported(
-        "a global service cannot use a named volume; use a bind mount for \(mount.target)")
+        "a named volume in a global service; use a bind mount for \(mount.target)")
     }
   }
 

@@ -88,7 +88,7 @@ private struct Constraint {
     value = attribute.contains(".labels.") ? sides[1] : sides[1].lowercased()
     if attribute == "node.role" {
       guard ["manager", "worker"].contains(value) else {
-        throw field.expected("the role manager or worker")
+        throw field.expected("`manager` or `worker` as the value of node.role")
       }
     } else if Self.label(for: attribute) == nil {
       throw field.expected(

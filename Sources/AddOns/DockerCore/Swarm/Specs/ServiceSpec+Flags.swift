@@ -7,7 +7,8 @@ extension ServiceSpec {
   public static func declareFlags(in flags: inout FlagSet, forUpdate: Bool) {
     if forUpdate {
       flags.declare("image", .text, help: "new container image")
-      flags.declare("args", .text, help: "new command arguments")
+      flags.declare(
+        "args", .text, help: "new arguments for the container's entrypoint, as one string")
       flags.declare(
         "force", .boolean, help: "replace the tasks even if the service has not changed")
     }
@@ -25,8 +26,8 @@ extension ServiceSpec {
     flags.declare(
       "no-resolve-image", .boolean,
       help: "do not pull an image tagged `latest` if the node already has it")
-    flags.declare("cap-add", .repeated, help: "a Linux capability to add")
-    flags.declare("cap-drop", .repeated, help: "a Linux capability to drop")
+    flags.declare("cap-add", .repeated, help: "a Linux capability to add, such as NET_ADMIN")
+    flags.declare("cap-drop", .repeated, help: "a Linux capability to drop, such as NET_RAW")
   }
 
   /// Makes a service outside of any stack.

@@ -88,13 +88,14 @@ extension Framework {
   {
     let spec = try task.spec.get()
     guard tasks[task.reference.id] == nil else {
-      throw CallError("another task already has this ID")
+      throw CallError("another task of this framework already has this task_id")
     }
     guard task.reference.node ?? node == node else {
-      throw CallError("agent_id must match the agent of the offer: \(node)")
+      throw CallError("the task's agent_id must be \(node), the agent of the accepted offer")
     }
     guard left.covers(spec.resources) else {
-      throw CallError("the task requests \(spec.resources), but the offer has only \(left) left")
+      throw CallError(
+        "the task requests more resources (\(spec.resources)) than remain in the offer (\(left))")
     }
     guard tasks.count < OfferLimits.tasksMax else {
       throw CallError(

@@ -13,7 +13,8 @@ extension Master {
     let deadline = now.adding(seconds: OfferLimits.replySeconds)
     do throws(CallError) {
       guard hasRecovered else {
-        throw CallError("the offers add-on is starting; try again", status: 503)
+        throw CallError(
+          "the Mesos scheduler API (the offers add-on) is starting; try again", status: 503)
       }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):

@@ -48,7 +48,7 @@ struct TaskSpec {
     }
     let user = task["command"]["user"]
     if user.isSet, user.value != "root" {
-      throw user.error("is not supported; set the user in the image")
+      throw user.error("must be root or unset; to run as another user, set USER in the image")
     }
   }
 

@@ -70,7 +70,8 @@ struct Route: Sendable {
       let value = route[name].value
       let hasItsShape = name == "matchers" ? value.array != nil : value.object != nil
       guard matcherFields.contains(name), hasItsShape else {
-        throw route[name].error("expected matchers: [{name: ..., value: ...}]")
+        throw route[name].error(
+          "invalid match condition; use the form `matchers: [{name: LABEL, value: VALUE}]`")
       }
     }
     var matchers = try route["matchers"].elements.map(matcher)
@@ -88,7 +89,7 @@ struct Route: Sendable {
     }
     let sign = field["matchType"].value.string ?? (field["regex"].value == true ? "=~" : "=")
     guard let relation = LabelMatcher.Relation(rawValue: sign) else {
-      throw field["matchType"].error("must be one of =, !=, =~ and !~")
+      throw field["matchType"].error("must be one of '=', '!=', '=~' or '!~'")
     }
     return try field["value"].parsed { try LabelMatcher(field["name"].text, relation, $0) }
   }

@@ -69,13 +69,14 @@ struct Rule: Sendable {
   private static func checkNames(of labels: JSONField) throws(JSONFieldError) {
     for name in labels.names where !Labels.isPlain(name: name) || name == Labels.metricName {
       throw labels.error(
-        "\(GoText.quoted(name)) is not a valid label name; use letters, digits and _")
+        "\(GoText.quoted(name)) is not a valid label name; use letters, digits and underscores")
     }
   }
 
   private static func checkRecording(_ rule: JSONField) throws(JSONFieldError) {
     guard Labels.isPlain(name: rule["record"].text, allowsColons: true) else {
-      throw rule["record"].error("is not a valid metric name; use letters, digits, _ and :")
+      throw rule["record"].error(
+        "is not a valid metric name; use letters, digits, underscores and colons")
     }
     for name in ["for", "keep_firing_for", "annotations"] where rule[name].isPresent {
       throw rule[name].error("is only allowed in alerting rules")

@@ -61,7 +61,9 @@ struct Credentials {
     // Both go into the request's header, where a line break would begin a request of its own.
     let inHeader = serverName + (settings.authorization ?? "")
     guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-      throw Objection("the token and tlsConfig.serverName must each be a single line of ASCII")
+      throw Objection(
+        "the authorization token or tlsConfig.serverName contains a line break "
+          + "or another character that is not printable ASCII")
     }
     if let authority = try value(.authority) { settings.tls.trust = .pem(authority) }
     if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true { settings.tls.trust = .anybody }
