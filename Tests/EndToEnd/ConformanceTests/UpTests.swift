@@ -201,7 +201,7 @@ extension Conformance {
         #expect(none.status == 1 && none.errors.contains("no cluster in"), "\(none)")
         try await cluster.expectSuccess(["up", "--members", "1"])
         let other = try await cluster.run(["up", "--members", "3"])
-        #expect(other.status == 1 && other.errors.contains("has 1 members, not 3"), "\(other)")
+        #expect(other.status == 1 && other.errors.contains("changed from 1 to 3"), "\(other)")
       }
       let unwritable = try await Program.keelson.get().run(["up", "--dir", "/proc/keelson"])
       #expect(unwritable.status == 1 && unwritable.errors.contains("/proc/keelson"))

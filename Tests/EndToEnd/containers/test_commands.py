@@ -37,7 +37,7 @@ class Commands(lab.Case):
         self.keelson("down", folder)
         with socket.create_server(("127.0.0.1", port)):
             refused = self.up(folder)
-        self.assertIn(f"port {port} is in use, and apiserver-1 cannot move", refused.stderr)
+        self.assertIn(f"cannot start apiserver-1: port {port} is in use, and the cluster's ports cannot be changed", refused.stderr)
         self.assertNotIn("supervisor", refused.stdout)
 
     def test_hints_can_be_pasted_whatever_the_folder_is_called(self):

@@ -170,7 +170,7 @@ class WhileOff(unittest.TestCase):
         self.enterContext(self.cluster).keelson("down")
         files = {path: path.read_bytes() for path in self.pki.rglob("*.*")}
         with self.clock("-30y"):
-            self.assertIn("set the clock", self.cluster.keelson("up", check=False).stderr)
+            self.assertIn("correct the clock", self.cluster.keelson("up", check=False).stderr)
         self.assertEqual({path: path.read_bytes() for path in self.pki.rglob("*.*")}, files)
 
         self.cluster.keelson("certs", "rotate-ca", "api-ca")

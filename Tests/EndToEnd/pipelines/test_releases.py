@@ -63,7 +63,7 @@ class Interruptions(PipelineCase):
         self.wait_release("web-1", "Succeeded")
 
         refused = self.cluster.keelson("addon", "disable", "registry", check=False)
-        self.assertIn("pipelines depends on registry", refused.stderr)
+        self.assertIn("disable the add-on registry: the add-on pipelines depends on it", refused.stderr)
         self.cluster.keelson("addon", "disable", "pipelines")
         jobs = self.get("", "jobs")["items"]
         advice = self.pipeline("run", "web", check=False).stderr

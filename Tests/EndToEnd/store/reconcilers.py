@@ -349,7 +349,7 @@ class Certificates(Reconcilers):
         self.assertIn("permission denied to write", denied.stderr)
         for arguments, message in [(("files", *other, "--out", limited), "exists with different permissions"),
                                    (("inner", "--desired=/d/", "--actual=/a/b/", "--out", limited), "overlaps the key prefix /a/"),
-                                   (("other", *other, "--out", cluster), "client.json of another client")]:
+                                   (("other", *other, "--out", cluster), "client.json, which belongs to another client")]:
             self.assertIn(message, self.keelson(cluster, "certs", "issue", *arguments, check=False).stderr)
 
 

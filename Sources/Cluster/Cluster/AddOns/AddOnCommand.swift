@@ -63,7 +63,8 @@ extension Command {
   private static func addOnFlags(_ verb: String) -> FlagSet {
     var flags = FlagSet.ofCluster("keelson addon " + verb, operands: "NAME")
     flags.declare(
-      "timeout", .duration, default: "2m", help: "maximum time to wait for the operation, up to 1h")
+      "timeout", .duration, default: "2m",
+      help: "how long to wait for the command to finish, at most 1h")
     return flags
   }
 
@@ -73,7 +74,9 @@ extension Command {
   ) -> Int32 {
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       guard values.operands.count == 1 else {
-        throw BadFlag("expected one add-on name: \(AddOn.all.map(\.name).joined(separator: ", "))")
+        throw BadFlag(
+          "expected one add-on name; available add-ons: "
+            + AddOn.all.map(\.name).joined(separator: ", "))
       }
       let timeout = values.duration("timeout")
       guard timeout > .zero, timeout <= .seconds(3600) else {

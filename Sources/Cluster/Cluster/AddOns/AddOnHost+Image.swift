@@ -17,16 +17,16 @@ extension AddOnHost {
     guard !addOn.packedPrograms.isEmpty else { return [] }
     guard !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers, plan.network.isOn else {
       throw CommandError(
-        "the add-on \(addOn.name) requires a node on this host with the container runtime "
-          + "and Service networking",
-        advice: "run as root: 'keelson up --runtime containers'")
+        "the add-on \(addOn.name) requires a node on this host that runs pods in containers "
+          + "and has Service networking enabled",
+        advice: "run 'keelson up --runtime containers' as root")
     }
     let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"
     let missing = addOn.packedPrograms.filter { Process.find($0.name, path: searchPath) == nil }
     guard missing.isEmpty else {
       throw CommandError(
         "required programs not found: \(missing.map(\.name).joined(separator: ", "))",
-        advice: "apt-get install -y \(missing.map(\.package).joined(separator: " "))")
+        advice: "run 'apt-get install -y \(missing.map(\.package).joined(separator: " "))'")
     }
     return addOn.packedPrograms.map(\.name)
   }

@@ -55,7 +55,8 @@ public struct AddOnHost {
   func newInstallation() throws -> AddOnInstallation {
     let port = try addOn.preferredPort.map { preferred in
       guard let free = (preferred ... .max).first(where: isFree) else {
-        throw CommandError("cannot find a free port on this host at or above \(preferred)")
+        throw CommandError(
+          "cannot find a free port for the add-on: ports \(preferred) and above are all in use")
       }
       return free
     }

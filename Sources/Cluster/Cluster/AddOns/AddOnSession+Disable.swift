@@ -42,7 +42,7 @@ extension AddOnSession {
     for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
       guard try await session(for: other).isEnabled() else { continue }
       throw CommandError(
-        "the add-on \(other.name) depends on \(addOn.name)",
+        "cannot disable the add-on \(addOn.name): the add-on \(other.name) depends on it",
         advice: "run 'keelson addon disable \(other.name)' first")
     }
   }
@@ -51,7 +51,8 @@ extension AddOnSession {
   private func removeImages() async throws {
     try await loop.awaiting(within: objects.timeLeft) {
       CommandError(
-        "a pod still uses the add-on's image", advice: "delete the pod, then run the command again")
+        "cannot delete the image of the add-on \(addOn.name): a pod still uses it",
+        advice: "find the pod with 'keelson get pods -A', delete it, then run the command again")
     } _: {
       try host.removeImages() ? true : nil
     }

@@ -51,7 +51,7 @@ extension AddOnSession {
     let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
     guard try supervisor?.runs(try Machine.executablePath()) == true else {
       throw CommandError(
-        "the cluster is running a different version of Keelson",
+        "the running cluster and this command use different versions of Keelson",
         advice: "run 'keelson upgrade apply' first")
     }
   }

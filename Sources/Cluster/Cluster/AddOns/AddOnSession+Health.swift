@@ -44,14 +44,15 @@ extension AddOnSession {
     let clusterIP = try await objects.api.get(service.path)?["spec"]?["clusterIP"]?.string
     guard let ip = clusterIP.flatMap({ IPAddress($0) }) else {
       throw CommandError(
-        "\(addOn.name) is not healthy: its Service is missing", advice: "enable the add-on again")
+        "the add-on \(addOn.name) is not healthy: its Service is missing",
+        advice: "run 'keelson addon enable \(addOn.name)' again")
     }
     let address = IPEndpoint(ip, port: UInt16(clamping: port))
     let url = try URL("http://\(address)/")
     let client = HTTPClient(loop: loop, settings: ChannelSettings())
     try await loop.awaiting(within: objects.timeLeft, every: .milliseconds(100)) {
       CommandError(
-        "\(addOn.name) is not healthy: cannot connect to \(address)",
+        "the add-on \(addOn.name) is not healthy: cannot connect to its Service at \(address)",
         advice: "run 'keelson status' for details")
     } _: { () -> Bool? in
       do throws(HTTPClientError) {

@@ -29,14 +29,15 @@ extension Command {
     var flags = FlagSet(command: "keelson registry serve")
     flags.declare(
       "collect-every", .duration, default: "0s",
-      help: "interval between garbage collections; 0s collects only on demand")
+      help: "how often to delete unused image layers; with 0s, they are deleted only when you "
+        + "run 'keelson registry collect'")
     flags.declare(
       "keep-untagged", .duration, default: "0s",
       help: "how long to keep untagged images; 0s keeps them indefinitely")
     flags.declare(
       "push-window", .duration, default: "6h",
-      help: "maximum duration of an image push; garbage collection keeps blobs that were used "
-        + "within this time")
+      help: "how long to protect newly pushed or recently used image layers from garbage "
+        + "collection; must be longer than the slowest image push")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
@@ -51,8 +52,8 @@ extension Command {
         return 0
       } catch {
         complain(
-          "Error: \(error)\n  -> this command runs only in the registry pod; "
-            + "use 'keelson addon enable registry'")
+          "Error: cannot run the registry server: \(error)\n  -> this command works only in the "
+            + "registry pod; to start the registry, run 'keelson addon enable registry'")
         return 1
       }
     }

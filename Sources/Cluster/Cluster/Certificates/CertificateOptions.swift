@@ -25,7 +25,8 @@ struct CertificateOptions {
     if let authorityValidity { terms.authorityValidity = authorityValidity }
     if let objection = terms.objection {
       let (leaf, authority) = (Self.text(terms.leafValidity), Self.text(terms.authorityValidity))
-      throw BadFlag("--certificate-validity \(leaf) and --ca-validity \(authority): \(objection)")
+      throw BadFlag(
+        "cannot use --certificate-validity \(leaf) and --ca-validity \(authority): \(objection)")
     }
   }
 

@@ -99,7 +99,7 @@ struct CertificateUpkeep {
   {
     guard foundsAuthorities else {
       throw CommandError(
-        "\(folder.certificate(door.authority)) and its key are missing",
+        "the CA certificate \(folder.certificate(door.authority)) and its key are missing",
         advice: "restore them from a backup, or run 'keelson up' to create a new CA")
     }
     outcome.founded.append(door)
@@ -115,8 +115,8 @@ struct CertificateUpkeep {
     throw CommandError(
       "this host's clock is at \(now.rfc3339), "
         + "but \(path) is not valid before \(start.rfc3339)",
-      advice: "set the clock; if it is correct, delete each listed certificate and its .key file "
-        + "so that keelson up creates new CAs")
+      advice: "correct the clock; if the clock is already correct, delete this CA certificate "
+        + "and its .key file, then run 'keelson up' to create a new CA")
   }
 
   private func settle(

@@ -70,7 +70,7 @@ extension Command {
     let owner = try Files.status(folder.clusterFile).owner
     guard owner == Machine.userID else {
       throw CommandError(
-        "the cluster in \(folder.path) is owned by user \(owner), "
+        "the cluster in \(folder.path) is owned by the user with UID \(owner), "
           + "who would not be able to read the files that this command creates",
         advice: "run this command as that user")
     }

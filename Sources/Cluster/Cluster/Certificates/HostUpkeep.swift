@@ -32,7 +32,8 @@ struct HostUpkeep {
     }
     guard let due = try nextRenewal() else {
       throw CommandError(
-        "the new certificates are already due for renewal", advice: "check this host's clock")
+        "the certificates that were just issued to this host are already due for renewal",
+        advice: "check that the clocks of this host and the control plane hosts are correct")
     }
     outcome.nextDue = due
     return outcome
@@ -83,7 +84,7 @@ struct HostUpkeep {
       }
       guard try await store.replace(authoritiesOf: revision, with: next) else {
         throw CommandError(
-          "another host changed the CAs at the same time",
+          "cannot update the CAs: another host changed them at the same time",
           advice: "check the current state with 'keelson certs'")
       }
       try next.keep(in: folder)

@@ -16,10 +16,12 @@ extension Command {
       var flags = FlagSet.ofCluster("keelson certs issue", operands: "NAME")
       flags.declare(
         "desired", .text,
-        help: "store key prefix of the desired state, which the reconciler may only read")
+        help: "key prefix in the store (etcd) where the reconciler reads the desired state; "
+          + "the certificate grants read-only access")
       flags.declare(
         "actual", .text,
-        help: "store key prefix of the actual state, which the reconciler may read and write")
+        help: "key prefix in the store (etcd) where the reconciler writes the actual state; "
+          + "the certificate grants read and write access")
       flags.declare("out", .text, help: "directory for the certificate files (default ./NAME)")
       return flags
     },
@@ -62,13 +64,16 @@ private struct ReconcilerCertificate {
     }
     if [desired, actual].contains(where: { Array($0.utf8).contains("{cn}".utf8) }) {
       throw BadFlag(
-        "a key prefix cannot contain {cn}: in store roles, it is a placeholder for the user name")
+        "--desired and --actual cannot contain {cn}: the store's access rules reserve it "
+          + "as a placeholder for the certificate's common name")
     }
     (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
     directory = try resolvedFolder(values.givenText("out") ?? name)
     // The client.json of a cluster's directory must not be replaced.
     if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
-      throw BadFlag("\(directory) contains the client.json of another client: choose another --out")
+      throw BadFlag(
+        "refusing to overwrite \(directory)/client.json, which belongs to another client; "
+          + "use --out to choose another directory")
     }
   }
 
@@ -82,7 +87,7 @@ private struct ReconcilerCertificate {
         reading: domain, from: PKIDirectory(cluster: cluster))
     else {
       throw CommandError(
-        "this host does not have the CA's private key",
+        "cannot issue the certificate: this host does not have the CA's private key",
         advice: "run this command on a control plane host")
     }
     let leaf = Leaf(name: role, door: domain, user: role, groups: [role])
@@ -119,8 +124,10 @@ private struct ReconcilerCertificate {
       guard existing != wanted else { return }
       // Replacing the role would change the access of certificates that are in use.
       throw CommandError(
-        "the role \(role) already exists with different permissions",
-        advice: "choose another name, or remove the role first: see 'keelson help roles'")
+        "the certificate role \(role) (the access rules for this reconciler) "
+          + "already exists with different permissions",
+        advice:
+          "choose another reconciler name, or remove the role first (see 'keelson help roles')")
     }
     for other in roles {
       guard let name = other["name"]?.string, name.hasPrefix(bytes: "reconciler:") else { continue }
@@ -131,10 +138,10 @@ private struct ReconcilerCertificate {
         && (prefix.hasPrefix(keys.actual) || keys.actual.hasPrefix(prefix))
       {
         throw CommandError(
-          "the key prefix in --actual overlaps the key prefix \(prefix.text) "
-            + "of the store role \(name), "
-            + "so the reconcilers would delete each other's keys",
-          advice: "choose another prefix, or remove that role first: see 'keelson help roles'")
+          "--actual \(keys.actual.text) overlaps the key prefix \(prefix.text), which another "
+            + "reconciler (\(name)) writes to; the two would delete each other's keys",
+          advice: "choose another prefix, or first revoke the other reconciler's access "
+            + "(see 'keelson help roles')")
       }
     }
     let updated: JSONValue = ["roles": .array(roles + [wanted])]

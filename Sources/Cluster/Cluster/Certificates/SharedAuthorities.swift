@@ -105,8 +105,9 @@ struct SharedAuthorities: Hashable, Sendable {
       let keys = try? JSONValue(parsing: text)
     else {
       throw CommandError(
-        "cannot decrypt the CA keys with pki/cluster.key",
-        advice: "copy the file from another control plane host")
+        "cannot decrypt the CA private keys: pki/cluster.key in the cluster directory "
+          + "is not the key that encrypted them",
+        advice: "copy pki/cluster.key from another control plane host")
     }
     return keys
   }
@@ -126,7 +127,8 @@ extension SymmetricKey {
     let digits = try Files.read(folder.clusterKey).text.filter { !$0.isWhitespace }
     guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
       throw CommandError(
-        "\(folder.clusterKey) is damaged", advice: "copy the file from another control plane host")
+        "\(folder.clusterKey) is damaged",
+        advice: "copy pki/cluster.key from another control plane host")
     }
     return key
   }
@@ -135,7 +137,8 @@ extension SymmetricKey {
   static func ofControlHost(in folder: ClusterDirectory) throws -> SymmetricKey {
     guard let key = try ofCluster(in: folder) else {
       throw CommandError(
-        "\(folder.clusterKey) is missing", advice: "copy the file from another control plane host")
+        "\(folder.clusterKey) is missing",
+        advice: "copy pki/cluster.key from another control plane host")
     }
     return key
   }

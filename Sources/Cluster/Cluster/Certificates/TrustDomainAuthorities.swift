@@ -38,7 +38,8 @@ struct TrustDomainAuthorities {
     }
     guard let signer = take(key) else {
       throw CommandError(
-        "\(paths[1]) does not match any certificate in \(paths[0])", advice: advice)
+        "the CA private key \(paths[1]) does not match any certificate in \(paths[0])",
+        advice: advice)
     }
     (self.door, self.files, self.signer) = (door, files, signer)
     successor = try files.key(door.authority + Self.successorSuffix).flatMap(take)

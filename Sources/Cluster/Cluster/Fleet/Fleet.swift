@@ -39,7 +39,7 @@ struct Fleet {
     }
     guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
       throw CommandError(
-        "required program not found: ssh", advice: "apt-get install -y openssh-client")
+        "required program not found: ssh", advice: "run 'apt-get install -y openssh-client'")
     }
     let settings = inventory.ssh
     let flags = [
@@ -67,7 +67,10 @@ struct Fleet {
     }
     guard plan.cluster != nil || failed.isEmpty else {
       throw CommandError(
-        "refusing to create a cluster: a host could not be inspected and may already be in one")
+        "refusing to create a cluster: some hosts could not be inspected and may already "
+          + "belong to a cluster",
+        advice: "fix the errors for these hosts, then run the command again: "
+          + failed.joined(separator: ", "))
     }
     // Those that are in the cluster come first: the others need them to join.
     let joined = hosts.filter { findings[$0.name]?.hasCluster == true }
@@ -137,7 +140,9 @@ struct Fleet {
       plan.cluster = plan.cluster ?? finding.report?.cluster
       guard let change = plan.changes(for: host.entry.host, found: finding).first else { break }
       guard done.insert(change).inserted else {
-        throw CommandError("the change was applied but the problem remains: \(change)")
+        throw CommandError(
+          "the host still differs from the inventory file after this fix was applied: \"\(change)\""
+        )
       }
       try carryOut(change, on: host)
       steps.done(host.name, change.description)
@@ -160,7 +165,8 @@ struct Fleet {
       )
     case .join:
       guard let registrar else {
-        throw CommandError("cannot join: no healthy control plane host is available")
+        throw CommandError(
+          "cannot join this host to the cluster: no healthy control plane host is available")
       }
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
       let line = try registrar.run(
@@ -168,7 +174,11 @@ struct Fleet {
       guard
         let token = line.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
           .last
-      else { throw CommandError("keelson token create on \(registrar.name) did not print a token") }
+      else {
+        throw CommandError(
+          "cannot get a join token: 'keelson token create' on the control plane host "
+            + "\(registrar.name) did not print one")
+      }
       try host.run(
         "keelson join \(registrar.entry.host.address) - \(identity)", input: Bytes("\(token)\n"))
     case .start: try host.run("keelson up")

@@ -178,7 +178,8 @@ struct HostStore {
       let authorities = SharedAuthorities(try? JSONValue(parsing: entry.value))
     else {
       throw CommandError(
-        "the store contains no CAs", advice: "run 'keelson up' on the first host to upload its CAs")
+        "the cluster's CA certificates are missing from the store",
+        advice: "to upload them, run 'keelson up' on the host where you ran 'keelson init'")
     }
     return (authorities, entry.modRevision)
   }

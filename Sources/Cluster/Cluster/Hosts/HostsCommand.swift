@@ -63,7 +63,7 @@ extension Command {
       }
       if !values.boolean("force"), try await store.hasHeartbeat(name) {
         throw CommandError(
-          "\(name) is still running, or stopped only a few seconds ago",
+          "cannot remove the host \(name): it is still running, or stopped only a few seconds ago",
           advice: "run 'keelson reset' on that host, or use --force")
       }
       if let host = roster[name] { try await store.remove(host) }

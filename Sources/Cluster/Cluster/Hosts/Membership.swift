@@ -120,12 +120,13 @@ extension ClusterPlan {
     guard !roles.contains(.controlPlane) else { return }
     if isStoreOnly {
       throw CommandError(
-        "this command requires a control plane, but this host has only a store",
+        "this command requires a control plane, but this host runs only the store (etcd)",
         advice: "run 'keelson up' to add a control plane")
     }
     let names = others(with: .controlPlane).map(\.name).joined(separator: ", ")
     throw CommandError(
-      "this host has no control plane", advice: "run this command on one of these hosts: \(names)")
+      "this command requires a control plane host, but this host is not one",
+      advice: "run this command on one of these hosts: \(names)")
   }
 }
 

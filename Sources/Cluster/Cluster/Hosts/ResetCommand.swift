@@ -11,7 +11,7 @@ extension Command {
     var flags = FlagSet.ofCluster("keelson reset")
     flags.declare(
       "force", letter: "f", .boolean,
-      help: "reset even if the cluster is unreachable or cannot run without this host")
+      help: "reset even if the cluster is unreachable, or would stop working without this host")
     flags.declare("purge", .boolean, help: "also delete the data of volumes and add-ons")
     return flags
   } run: { flags, arguments in

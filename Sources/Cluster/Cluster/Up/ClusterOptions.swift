@@ -58,9 +58,8 @@ struct ClusterOptions {
     flags.declare(
       "pki", .text,
       help:
-        "CA layout: \"separate\" (default) creates five CAs (Kubernetes API, node "
-        + "agents, store peers, store clients, and node access to the store); \"simple\" "
-        + "creates one CA")
+        "certificate authorities (CAs) to create: \"separate\" for five CAs, one for each type "
+        + "of connection, or \"simple\" for one shared CA (default separate)")
     flags.declare(
       "static-pods", .boolean,
       help: "run the API servers, controller managers and schedulers as static pods")
@@ -81,12 +80,12 @@ struct ClusterOptions {
     CertificateOptions.declare(in: &flags)
     flags.declare(
       "agent-flag", .repeated,
-      help: "flag to pass to every node agent, as NAME=VALUE; can be repeated; the new list "
-        + "replaces the saved list, and --agent-flag= clears the list")
+      help: "flag for every node agent (kubelet), as NAME=VALUE; can be repeated; replaces all "
+        + "agent flags from earlier runs; an empty value removes them")
     flags.declare(
       "apiserver-flag", .repeated,
-      help: "flag to pass to every API server, as NAME=VALUE; can be repeated; the new list "
-        + "replaces the saved list, and --apiserver-flag= clears the list")
+      help: "flag for every API server, as NAME=VALUE; can be repeated; replaces all API server "
+        + "flags from earlier runs; an empty value removes them")
     declareQuota(in: &flags)
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
@@ -127,7 +126,7 @@ struct ClusterOptions {
       throw BadFlag("--tls-san: \"\(wrong)\" is not a valid hostname or IPv4 address")
     }
     if hasStaticPods == true, nodes == 0 {
-      throw BadFlag("--static-pods requires at least one node")
+      throw BadFlag("--static-pods requires at least one node and cannot be used with --nodes 0")
     }
     try readStoreFlags(values)
     if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {

@@ -54,7 +54,7 @@ struct ClusterPlanning {
   {
     guard try base.isStoreOnly || (base.membership == nil && isStopped(base)) else {
       throw CommandError(
-        "the store in \(folder.path) is part of a cluster that "
+        "cannot start only the store: the store in \(folder.path) is part of a cluster that "
           + (base.membership == nil ? "is partly running" : "has multiple hosts"),
         advice: "run 'keelson up' to start the cluster; for a separate store, choose another --dir")
     }
@@ -106,7 +106,8 @@ struct ClusterPlanning {
     }
     if let members = wishes.members, members != plan.members.count {
       throw CommandError(
-        "the cluster in \(folder.path) has \(plan.members.count) members, not \(members)",
+        "--members cannot be changed from \(plan.members.count) to \(members): the number of "
+          + "store members was set when the cluster in \(folder.path) was created",
         advice: "omit --members, or choose another --dir")
     }
     let present = plan.nodeSettings.clusterRange
@@ -114,7 +115,8 @@ struct ClusterPlanning {
       try ClusterProcesses(folder: folder).isSupervised()
     {
       throw CommandError(
-        "cannot change the pod range \(present) while the cluster in \(folder.path) is running",
+        "cannot change --cluster-cidr (currently \(present)) while the cluster in "
+          + "\(folder.path) is running",
         advice: "run 'keelson down' first")
     }
   }
@@ -133,7 +135,7 @@ struct ClusterPlanning {
   private func requireFree(_ port: UInt16, for name: String) throws {
     guard !isFree(port) else { return }
     throw CommandError(
-      "port \(port) is in use, and \(name) cannot move to another port",
+      "cannot start \(name): port \(port) is in use, and the cluster's ports cannot be changed",
       advice: "stop the process that uses the port, such as another cluster; "
         + "find it with 'ss -ltnp sport = :\(port)'")
   }
@@ -227,7 +229,9 @@ struct ClusterPlanning {
         return (port, port + 1)
       }
     }
-    throw CommandError("cannot find two consecutive free ports between 20000 and 29000")
+    throw CommandError(
+      "cannot find two consecutive free ports for the cluster between 20000 and 29000",
+      advice: "stop some of the processes that use ports in this range")
   }
 
   private func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }

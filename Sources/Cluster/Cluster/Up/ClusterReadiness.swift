@@ -57,7 +57,7 @@ struct ClusterReadiness {
     let objects = ObjectAccess(client: try access.client())
     try await loop.awaiting(within: Self.limit) {
       CommandError(
-        "timed out waiting for the ServiceCIDR kubernetes to get an IPv6 range",
+        "timed out waiting for the ServiceCIDR \"kubernetes\" to get an IPv6 range",
         advice: "see the controller manager logs in \(folder.logs)")
     } _: {
       ServiceRanges().asPublished(in: try await objects.view(of: [ServiceRanges.published])).ipv6

@@ -38,7 +38,8 @@ struct ClusterRolesUpdate {
       return try JSONValue(parsing: document)["roles"]?.array ?? []
     } catch {
       throw CommandError(
-        "the certificate roles are not valid JSON: \(error)",
+        "the store's certificate roles (access rules for client certificates) "
+          + "are not valid JSON: \(error)",
         advice: "restore \(folder.rolesFile) from a backup")
     }
   }

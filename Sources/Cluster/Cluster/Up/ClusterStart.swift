@@ -71,7 +71,7 @@ struct ClusterStart {
     guard missing.isEmpty else {
       throw CommandError(
         "required programs not found: \(missing.map(\.0).joined(separator: ", "))",
-        advice: "apt-get install -y \(missing.map(\.1).joined(separator: " "))")
+        advice: "run 'apt-get install -y \(missing.map(\.1).joined(separator: " "))'")
     }
     let space: FileSystemSpace
     do throws(Errno) {
@@ -111,7 +111,9 @@ struct ClusterStart {
         try file.allocate(from: 0, count: reservedBytes)
       }
     } catch {
-      complain("Warning: cannot reserve space in \(folder.reserveFile): \(error)")
+      complain(
+        "Warning: cannot update \(folder.reserveFile), which reserves space so that "
+          + "the cluster can start when the disk is full: \(error)")
     }
   }
 

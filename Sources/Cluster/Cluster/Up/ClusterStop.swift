@@ -75,7 +75,9 @@ struct ClusterStop {
     _ = try processes.end(late, grace: Self.podGrace)
     let remains = try plan.nodes.map(release)
     for failure in remains.flatMap(\.networkFailures) {
-      complain("Warning: firewall rules or addresses may remain: \(failure.message)")
+      complain(
+        "Warning: cannot remove a pod's firewall rules or IP addresses from this host: "
+          + failure.message)
     }
     let failures = remains.flatMap(\.failures)
     guard failures.isEmpty else {

@@ -187,7 +187,8 @@ actor HostAgent: LoopActor {
       if plan.roles.isServer { try await store.restoreRemovals(of: history, in: records) }
     } catch {
       // The history still applies, and the next change or connection tries again.
-      logger.warn("failed to record removed hosts in the store", ["error": "\(error)"])
+      logger.warn(
+        "failed to save the list of removed hosts in the store; will retry", ["error": "\(error)"])
     }
     return now
   }

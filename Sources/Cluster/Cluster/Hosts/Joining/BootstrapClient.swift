@@ -37,7 +37,7 @@ struct BootstrapClient {
       let address = answer["address"]?.string.flatMap({ IPv4Address($0) })
     else {
       throw CommandError(
-        "the join token does not match the CA of the cluster at \(name), so it was not sent",
+        "the join token does not match the CA of the cluster at \(name); the token was not sent",
         advice:
           "check the address, or run 'keelson token create' on a control plane host for a new token"
       )
@@ -48,7 +48,7 @@ struct BootstrapClient {
       throw CommandError(
         "this host's clock (\(now.rfc3339)) differs from the clock of \(name) by more "
           + "than five minutes",
-        advice: "synchronize the clocks: apt-get install -y systemd-timesyncd")
+        advice: "synchronize the clocks, for example with 'apt-get install -y systemd-timesyncd'")
     }
     let file = folder.run + "/pinned-ca.crt"
     try Files.update(file, to: try authority.pem())
@@ -114,7 +114,8 @@ struct BootstrapClient {
     guard let authorities = SharedAuthorities(papers["authorities"]),
       let servers = HostList(papers["servers"])
     else {
-      throw CommandError("invalid response from the bootstrap server on the control plane host")
+      throw CommandError(
+        "cannot get this host's certificates: the control plane host sent an invalid response")
     }
     try authorities.keep(in: folder)
     try Membership.keep(servers, in: folder)

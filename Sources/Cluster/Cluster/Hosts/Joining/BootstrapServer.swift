@@ -184,7 +184,9 @@ struct BootstrapServer: Sendable {
     of host: Host, for key: PublicKey, _ own: ClusterPlan, _ roster: HostList,
     _ authorities: SharedAuthorities?
   ) throws -> JSONObject {
-    guard let authorities else { throw CommandError("the store contains no CAs") }
+    guard let authorities else {
+      throw CommandError("the cluster's CA certificates are missing from the store")
+    }
     let signers = try authorities.signers(key: try .ofControlHost(in: folder))
     var plan = own
     plan.place(Membership(host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32)))

@@ -43,7 +43,7 @@ struct HostJoin {
   private static func removal(of host: Host) -> CommandError {
     CommandError(
       "the host \(host.name) was removed from its cluster",
-      advice: "run 'keelson reset', which keeps the volumes, then join again")
+      advice: "run 'keelson reset' (volumes are kept), then run 'keelson join' again")
   }
 
   /// Has the other members expect this host's, if that has no data. One that has lost its data is
@@ -58,7 +58,7 @@ struct HostJoin {
       // The store takes one new member at a time, and another host may be joining.
       _ = try await loop.awaiting(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
-          "cannot add the member \(member.name) to the store: \(last)",
+          "cannot add \(member.name) as a store (etcd) member: \(last)",
           advice: "start or remove failed hosts (see 'keelson hosts'), "
             + "then run 'keelson up' on this host to continue")
       } _: { () -> Bool? in
@@ -128,7 +128,7 @@ struct HostJoin {
     try await loop.awaiting(within: .seconds(20)) {
       CommandError(
         "timed out waiting for a controller manager to register the Node \(name)",
-        advice: "run 'keelson up' to continue")
+        advice: "run 'keelson up' on this host to finish the setup")
     } _: { () -> Bool? in
       let view = try await access.view(of: [key])
       guard let node = view[key] else { return nil }

@@ -69,7 +69,7 @@ extension ClusterDirectory {
         advice: "to delete that cluster and its data, run 'keelson down --purge'")
     }
     throw CommandError(
-      "this host is already in a cluster, as \(host.name)",
+      "this host is already in a cluster, under the name \(host.name)",
       advice: "run 'keelson up' to start it, or 'keelson reset' to leave the cluster")
   }
 }

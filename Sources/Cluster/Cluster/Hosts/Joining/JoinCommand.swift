@@ -83,7 +83,7 @@ private struct Joining {
     let key = try PrivateKey.generate()
     let papers = try await client.apply(as: applicant, by: token, key: key, at: registrar)
     guard let host = Host(papers["host"]) else {
-      throw CommandError("invalid response from the bootstrap server on the control plane host")
+      throw CommandError("cannot join the cluster: the control plane host sent an invalid response")
     }
     var plan = try plan(offer, for: host)
     plan.membership?.servers = HostList(papers["servers"]) ?? HostList()

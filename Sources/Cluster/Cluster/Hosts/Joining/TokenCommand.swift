@@ -23,7 +23,8 @@ extension Command {
         + "comma-separated list of store, control-plane and node")
     flags.declare(
       "ttl", .duration,
-      help: "time until the token expires (default 24h for the node role, otherwise 2h)")
+      help: "time until the token expires (default 24h, or 2h if --roles includes store or "
+        + "control-plane)")
     flags.declare(
       "replace", .text,
       help: "name of an existing host that the joining host replaces; the token then works only "
@@ -69,7 +70,9 @@ extension Command {
       let store = try Tokens(plan: plan, folder: folder, loop: loop).store()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
         guard try await store.removeGrant(id: id) else {
-          throw CommandError("join token \"\(id)\" not found")
+          throw CommandError(
+            "join token \"\(id)\" not found",
+            advice: "run 'keelson token list' to see the token IDs")
         }
         say("token \(id) deleted")
       }

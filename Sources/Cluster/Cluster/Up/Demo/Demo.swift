@@ -132,7 +132,7 @@ struct Demo {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
     try await loop.awaiting(within: Self.limit) {
       CommandError(
-        "timed out waiting for the Deployment's pods to become ready",
+        "timed out waiting for the pods of the demo Deployment to become ready",
         advice: "run 'keelson get pods -o wide' for details")
     } _: { () -> Bool? in
       guard let object = try await access.object(key) else { return nil }
@@ -166,7 +166,8 @@ struct Demo {
     steps.heading("Deleting a pod:")
     let (victim, before, began) = try await loop.awaiting(within: Self.limit) {
       CommandError(
-        "cannot delete a pod of the Deployment", advice: "run 'keelson get pods' for details")
+        "timed out trying to delete a pod of the demo Deployment",
+        advice: "run 'keelson get pods' for details")
     } _: { () -> (StoredObject, [StoredObject], Instant)? in
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
@@ -182,7 +183,8 @@ struct Demo {
     let known = Set(before.map(\.meta.uid))
     let next = try await loop.awaiting(within: Self.limit) {
       CommandError(
-        "timed out waiting for a replacement pod", advice: "run 'keelson get pods' for details")
+        "timed out waiting for the demo Deployment to replace the deleted pod",
+        advice: "run 'keelson get pods' for details")
     } _: {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
     }
@@ -200,7 +202,9 @@ struct Demo {
     let processes = try ClusterProcesses(folder: folder)
     let schedulers = plan.components.filter { $0.role == .scheduler }
     let active = try await loop.awaiting(within: Self.takeoverLimit) {
-      CommandError("no scheduler is the leader", advice: "run 'keelson status' for details")
+      CommandError(
+        "timed out waiting for a scheduler to be elected leader",
+        advice: "run 'keelson status' for details")
     } _: { () -> (name: String, process: ProcessStatus)? in
       let elections = try await Elections.read(access.client)
       for component in schedulers {
