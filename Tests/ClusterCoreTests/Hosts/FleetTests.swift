@@ -39,7 +39,7 @@ import Testing
     ("name: s1, ", "", "hosts[1].name: is missing"),
     ("[store, control-plane]", "node", "hosts: at least one host"),
     ("name: s1", "name: 01", "hosts[1].name: must be a string; put it in quotes"),
-    ("roles: store", "ssh: n1.test", "hosts[1].ssh: is already used by n1"),
+    ("roles: store", "ssh: n1.test", "hosts[1].ssh: the host n1 already uses this SSH destination"),
     ("10.0.0.2", "10.0.0.100", "hosts[1].address: must differ from cluster.api-address"),
     ("2222", "99999", "ssh.port"),
     ("registries.yaml", "../x", "files.../x: expected a path inside"),

@@ -26,7 +26,9 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     let full = try filled(with: 4)
     #expect(full.hosts.map(\.podRangeIndex) == [0, 1, 2, 3])
     let refusal = #expect(throws: HostList.Refusal.self) { try admit(host("late", 9), to: full) }
-    #expect(refusal?.message == "the pod range 10.244.0.0/22 is full: it has room for only 4 hosts")
+    #expect(
+      refusal?.message == "cannot add a host: the pod CIDR 10.244.0.0/22 has no free /24 subnet; "
+        + "all 4 are assigned to other hosts")
     let gapped = HostList(full.hosts.filter { $0.name != "h1" })
     #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
   }
@@ -64,7 +66,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     (host("h0", 9), "the name h0 is already used by a host at 10.0.0.1"),
     (host("h0", 1, .all), "the name h0 is already used by a host at 10.0.0.1 with the roles node"),
     (host("other", 1), "the address 10.0.0.1 is already used by h0"),
-    (host("other", 100), "10.0.0.100 is the API virtual IP"),
+    (host("other", 100), "10.0.0.100 is the virtual IP of the API servers"),
     (host("Upper", 9), "lowercase"), (host("a..b", 9), "lowercase"),
     (host("a/b", 9), "lowercase"),
     (host(String(repeating: "a", count: 53), 9), "at most 52"), (host("localhost", 9), "reserved"),
@@ -83,7 +85,10 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     let roster = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
     for name in ["b", "n", "joining"] { try roster.checkRemoval(of: name) }
     let refusal = #expect(throws: HostList.Refusal.self) { try roster.checkRemoval(of: "a") }
-    #expect(refusal?.message == "a is the cluster's last host with the role control-plane")
+    #expect(
+      refusal?.message
+        == "cannot remove a: it is the cluster's last host with the role control-plane; "
+        + "first join another host with that role")
     #expect(roster.servers.hosts.map(\.name) == ["a", "b"])
     #expect(HostList(roster.json) == roster)
   }

@@ -71,7 +71,7 @@ class Apart(machines.Case):
         self.first.run("keelson init --runtime process; keelson store put kept value")
         self.store.join(self.first, "store")
         self.store.power_off()
-        self.assertIn("a majority of the members must be running", self.first.fails("keelson hosts"))
+        self.assertIn("a majority of the store members must be running", self.first.fails("keelson hosts"))
         self.first.run("keelson down; keelson up --force-new-cluster; keelson hosts remove store")
         self.node.join(self.first, "all")
         self.first.run("keelson down; keelson up")

@@ -81,7 +81,9 @@ struct Kubeconfig {
     } catch {
       throw .unreadable("\(error)")
     }
-    guard documents.count <= 1 else { throw .unreadable("more than one document") }
+    guard documents.count <= 1 else {
+      throw .unreadable("the file must contain only one YAML document")
+    }
     let value = documents.first?.value ?? .null
     switch value {
     case .null: self.init(value: ["apiVersion": "v1", "kind": "Config"])
@@ -93,7 +95,8 @@ struct Kubeconfig {
         throw .notConfig("\(list) is not a list")
       }
       self.init(value: value)
-    case .bool, .number, .string, .array: throw .notConfig("the document is not a mapping")
+    case .bool, .number, .string, .array:
+      throw .notConfig("the top level of the file must be a YAML mapping")
     }
   }
 

@@ -5,13 +5,15 @@ import EventLoop
 extension Command {
   /// `keelson store up`: `keelson up` for the store's members only.
   public static let storeUp = Command(
-    "up", summary: "Start only the store on this host (three members by default)."
+    "up", summary: "Start only the etcd-compatible store (three members by default)."
   ) {
     var flags = FlagSet.ofCluster("keelson store up")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     flags.declare(
-      "pid-file", .text, help: "file to write the cluster supervisor's PID to, for systemd")
+      "pid-file", .text,
+      help: "file in which to write the PID of the cluster supervisor (the process that "
+        + "starts and restarts the components), for systemd's PIDFile=")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -58,7 +60,8 @@ extension Command {
         let purges = values.boolean("purge")
         guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
           throw CommandError(
-            "the store in \(folder.path) is part of a cluster",
+            "the store in \(folder.path) is part of a cluster, so it cannot be "
+              + (purges ? "deleted separately" : "stopped separately"),
             advice: purges
               ? "'keelson down --purge' deletes the whole cluster"
               : "'keelson down' stops the whole cluster; "
@@ -80,8 +83,9 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
     options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
   else {
     throw CommandError(
-      "the store in \(start.folder.path) is part of a running cluster with different settings",
-      advice: "pass the flags to keelson up, or choose another --dir")
+      "the store in \(start.folder.path) is part of a running cluster that uses a different "
+        + "--members or --quota-backend-bytes value",
+      advice: "pass these flags to 'keelson up' instead, or use another --dir for a separate store")
   }
   let readiness = ClusterReadiness(plan: plan, folder: start.folder, loop: start.loop)
   for member in plan.members { try await readiness.awaitProcess(member.name) }

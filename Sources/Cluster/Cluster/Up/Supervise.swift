@@ -120,10 +120,13 @@ final class Supervise {
     do {
       let network = try ClusterPlan.read(folder)?.activeNetwork(in: folder)
       if try network?.restoreWayOut() == true {
-        logger.warn("restored the bridge's nftables table")
+        logger.warn(
+          "restored the missing nftables rules of the node network; "
+            + "a firewall reload may have deleted them")
       }
     } catch {
-      logger.warn("failed to restore the bridge's nftables table", ["error": "\(error)"])
+      logger.warn(
+        "failed to check or restore the nftables rules of the node network", ["error": "\(error)"])
     }
   }
 
@@ -146,7 +149,9 @@ final class Supervise {
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
     let error = Process.become([program, "supervise", "--dir", folder.path])
-    logger.error("failed to execute the new binary", ["error": error])
+    logger.error(
+      "failed to restart the cluster supervisor with the new binary; the old binary keeps running",
+      ["error": error])
   }
 
   private func readAgain() {
@@ -246,7 +251,9 @@ final class Supervise {
       return true
     } catch {
       if error != .noProcess {
-        logger.error("failed to adopt process", ["process": name, "error": error])
+        logger.error(
+          "failed to monitor a component that was already running",
+          ["process": name, "error": error])
       }
       return false
     }
@@ -275,7 +282,7 @@ final class Supervise {
       processes[name]?.state = .running(try gated.open())
       logger.info("process started", ["process": name, "pid": pid])
     } catch {
-      logger.error("failed to start process", ["process": name, "error": error])
+      logger.error("failed to start a cluster component", ["process": name, "error": error])
       ended(name)
     }
   }

@@ -20,14 +20,15 @@ extension Command {
       help: "run a demo of scaling, a rolling update and leader failover; adds a second node")
     flags.declare(
       "no-wait", .boolean,
-      help: "return as soon as the cluster supervisor starts, without waiting for the "
-        + "cluster to be ready")
+      help: "start the cluster in the background and do not wait for it to be ready")
     flags.declare(
       "force-new-cluster", .boolean,
-      help: "restart the store with this host's member as its only member; use only if the "
-        + "other members are permanently lost")
+      help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
+        + "on this host; use only if the other members are permanently lost")
     flags.declare(
-      "pid-file", .text, help: "file to write the cluster supervisor's PID to, for systemd")
+      "pid-file", .text,
+      help: "file in which to write the PID of the cluster supervisor (the process that "
+        + "starts and restarts the components), for systemd's PIDFile=")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -101,7 +102,7 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, folder, _ in
       if values.boolean("purge"), plan.membership != nil {
         throw CommandError(
-          "cannot purge a host that is part of a multi-host cluster",
+          "cannot use --purge on a host that is part of a multi-host cluster",
           advice: "run 'keelson reset' to remove this host from the cluster")
       }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())

@@ -23,7 +23,9 @@ struct ProcessReplacement {
     let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
     try await loop.awaiting(within: .seconds(300)) {
       CommandError(
-        "an upgrade or the host agent is restarting processes", advice: "wait for it to finish")
+        "timed out after 5 minutes waiting for another operation, such as an upgrade, "
+          + "to finish restarting the components on this host",
+        advice: "run the command again later")
     } _: {
       try lock.tryLock() ? true : nil
     }

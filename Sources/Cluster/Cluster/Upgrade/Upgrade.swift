@@ -66,7 +66,8 @@ struct Upgrade {
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
-        "the store's data format is newer than this binary supports",
+        "cannot switch to this keelson binary: the running version supports a newer "
+          + "store data format than this binary can read",
         advice: "see 'keelson help upgrades' for how to roll back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
@@ -87,7 +88,8 @@ struct Upgrade {
         _ = try await store.closing { try await store.records() }
       } catch {
         throw CommandError(
-          "the store member at \(endpoint) is not serving: \(error)",
+          "the store member at \(endpoint) is not serving requests, so restarting another "
+            + "member could lose quorum: \(error)",
           advice: "start or remove that member first, or use --force to continue anyway")
       }
     }

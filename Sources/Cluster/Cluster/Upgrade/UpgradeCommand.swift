@@ -10,7 +10,7 @@ extension Command {
     name: "upgrade")
 
   private static let upgradePlan = Command(
-    "plan", summary: "List the processes that 'upgrade apply' would replace, in order."
+    "plan", summary: "List the components that 'upgrade apply' would restart, in order."
   ) {
     .ofCluster("keelson upgrade plan")
   } run: { flags, arguments in
@@ -34,7 +34,7 @@ extension Command {
   }
 
   private static let upgradeApply = Command(
-    "apply", summary: "Upgrade the processes one at a time; pods keep running."
+    "apply", summary: "Upgrade this host's components one at a time; pods keep running."
   ) {
     var flags = FlagSet.ofCluster("keelson upgrade apply")
     flags.declare(

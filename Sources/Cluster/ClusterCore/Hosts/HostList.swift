@@ -54,10 +54,13 @@ public struct HostList: Hashable, Sendable {
         "the address \(host.address) is already used by \(other.name)" + Self.removal(of: other))
     }
     guard host.address != apiAddress else {
-      throw Refusal("\(host.address) is the API virtual IP: use a different --address")
+      throw Refusal(
+        "\(host.address) is the virtual IP of the API servers: use a different --address")
     }
     if let replaced, replaced.name != host.name {
-      throw Refusal("the join token is valid only for the host \(replaced.name)")
+      throw Refusal(
+        "the join token is valid only for the host \(replaced.name): "
+          + "use --name \(replaced.name), or create another token")
     }
     let mayReplace = replaced != nil && replaced?.uid == self[host.name]?.uid
     let advice =
@@ -84,7 +87,9 @@ public struct HostList: Hashable, Sendable {
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
     guard podRange.part(host.podRangeIndex, prefixLength: 24) != nil else {
-      throw Refusal("the pod range \(podRange) is full: it has room for only \(hosts.count) hosts")
+      throw Refusal(
+        "cannot add a host: the pod CIDR \(podRange) has no free /24 subnet; "
+          + "all \(hosts.count) are assigned to other hosts")
     }
     return host
   }
@@ -103,7 +108,9 @@ public struct HostList: Hashable, Sendable {
     guard let host = self[name] else { throw Refusal("host \"\(name)\" not found") }
     for role in [HostRoles.store, .controlPlane]
     where host.roles.contains(role) && servers.hosts(with: role, beside: name).isEmpty {
-      throw Refusal("\(name) is the cluster's last host with the role \(role)")
+      throw Refusal(
+        "cannot remove \(name): it is the cluster's last host with the role \(role); "
+          + "first join another host with that role")
     }
   }
 

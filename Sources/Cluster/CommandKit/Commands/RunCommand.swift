@@ -50,7 +50,7 @@ public func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) 
     return 1
   } catch StoreError.timedOut(let cause) {
     complain("Error: the store is not responding" + (cause.map { ": \($0)" } ?? ""))
-    complain("  -> a majority of the members must be running; check with 'keelson status'")
+    complain("  -> a majority of the store members must be running; check with 'keelson status'")
     return 1
   } catch {
     complain("Error: \(error)")

@@ -26,7 +26,7 @@ extension FlagValues {
   }
 
   private static func endpoint(_ text: String, flag: String) throws(BadFlag) -> Endpoint {
-    let refusal = BadFlag("--\(flag): expected hosts and ports, such as 192.0.2.10:6443")
+    let refusal = BadFlag("--\(flag): expected HOST:PORT addresses, such as 192.0.2.10:6443")
     guard let url = try? URL(text.hasPrefix("https://") ? text : "https://" + text) else {
       throw refusal
     }

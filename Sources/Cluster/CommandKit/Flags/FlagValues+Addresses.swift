@@ -32,8 +32,8 @@ extension FlagValues {
 
   private static func badRanges(_ name: String, freeBitsMin: UInt8) -> BadFlag {
     BadFlag(
-      "--\(name): expected an IPv4 range of /8 to /\(32 - freeBitsMin), such as 10.244.0.0/16; "
-        + "for dual stack add a comma and an IPv6 range")
+      "--\(name): expected an IPv4 CIDR with a prefix length from 8 to \(32 - freeBitsMin), "
+        + "such as 10.244.0.0/16; for dual-stack, add a comma and an IPv6 CIDR")
   }
 }
 

@@ -6,7 +6,9 @@ import Linux
 extension FlagSet {
   /// Declares the flags of a command that connects to the API server as kubectl does.
   public mutating func declareAPIAccess() {
-    declare("dir", .text, help: "connect with the admin kubeconfig in this cluster directory")
+    declare(
+      "dir", .text,
+      help: "data directory of a local cluster; connect with the admin kubeconfig stored there")
     declare(
       "kubeconfig", .text,
       help: "kubeconfig file (default: $KUBECONFIG, then this host's cluster, then ~/.kube/config)")

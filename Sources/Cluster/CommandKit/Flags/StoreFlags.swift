@@ -9,7 +9,7 @@ extension FlagSet {
   public mutating func declareStoreFlags() {
     declare(
       "endpoints", .repeated,
-      help: "comma-separated store endpoints (default: the store on this host)")
+      help: "comma-separated endpoints of the store or etcd (default: the store on this host)")
     declare("cacert", .text, help: "CA certificate file for verifying the store")
     declare("cert", .text, help: "client certificate file for the store")
     declare("key", .text, help: "private key file for --cert")

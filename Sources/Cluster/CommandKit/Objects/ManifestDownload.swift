@@ -68,7 +68,7 @@ struct ManifestDownload {
     do throws(URLError) {
       next = try url.following(location)
     } catch {
-      throw ObjectFailure("error: \"\(location)\" is not a valid URL: \(error)")
+      throw ObjectFailure("error: the redirect target \"\(location)\" is not a valid URL: \(error)")
     }
     guard next.scheme == "https" || url.scheme == "http" else {
       throw ObjectFailure(

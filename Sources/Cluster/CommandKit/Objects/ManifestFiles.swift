@@ -37,7 +37,10 @@ public struct ManifestFiles {
     }
     for warning in reader.warnings { complain("Warning: \(warning)") }
     try check(reader)
-    guard !reader.manifests.isEmpty else { throw ObjectFailure("error: no objects passed") }
+    guard !reader.manifests.isEmpty else {
+      throw ObjectFailure(
+        "error: no objects passed: the input contains no supported Kubernetes objects")
+    }
     return reader.manifests
   }
 

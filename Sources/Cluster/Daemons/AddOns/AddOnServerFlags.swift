@@ -8,7 +8,7 @@ extension FlagSet {
   /// Declares the flags of an add-on's process that has a `AddOnServer`.
   mutating func declareFrontDoor() {
     declareAddOnProcess()
-    declare("listen", .repeated, help: "ADDRESS:PORT on which to serve HTTPS")
+    declare("listen", .repeated, help: "IP:PORT on which to serve HTTPS; can be repeated")
     declare(
       "cert-dir", .text, help: "directory that contains the TLS files serving.crt and serving.key")
   }
@@ -25,7 +25,9 @@ extension FlagValues {
       return address
     }
     guard !addresses.isEmpty, isGiven("cert-dir") else {
-      throw BadFlag("--listen and --cert-dir are required; 'keelson addon enable' sets them")
+      throw BadFlag(
+        "--listen and --cert-dir are required; to start this server with both flags set "
+          + "automatically, use 'keelson addon enable'")
     }
     return try AddOnServer(
       to: service, at: addresses, certificateFolder: text("cert-dir"), client: client, loop: loop,

@@ -33,8 +33,8 @@ struct MonitorFlags {
         + "HTTPS, as JOB=CA_FILE[,CERT_FILE,KEY_FILE]")
     flags.declare(
       "node-target", .repeated,
-      help: "additional path to scrape on each node agent, as JOB=PATH[,LABEL]; with LABEL, only "
-        + "nodes that have that label are scraped")
+      help: "additional URL path to scrape on each node agent (Keelson's kubelet), as "
+        + "JOB=PATH[,LABEL]; with LABEL, only nodes that have that label are scraped")
     flags.declare(
       "interval", .duration, default: "15s",
       help: "scrape interval for targets that do not specify one")
@@ -103,7 +103,9 @@ struct MonitorFlags {
   }
 
   private func targets(every interval: Duration) throws(BadFlag) -> [ScrapeTarget] {
-    let tls = try byJob("job-tls", like: "JOB=CA[,CERT,KEY], with existing files") { job, text in
+    let tls = try byJob(
+      "job-tls", like: "web=ca.crt or web=ca.crt,client.crt,client.key; the files must exist"
+    ) { job, text in
       Self.tls(files: Self.words(text)).map { (job: job, settings: $0) }
     }
     let targets = try byJob("target", like: "web=http://127.0.0.1:8080/metrics") { job, address in

@@ -45,8 +45,8 @@ extension FlagSet {
       "proxy-client-key-file", .text, help: "PEM private key for --proxy-client-cert-file")
     flags.declare(
       "cluster-dir", .text,
-      help: "cluster directory; the built-in dashboard reads the certificates and the "
-        + "scheduler configuration (scheduler.yaml) from it")
+      help: "data directory of the cluster, from which the built-in dashboard reads the "
+        + "certificates and the scheduler configuration (scheduler.yaml)")
     AccessFlags.declare(in: &flags)
     flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
@@ -69,7 +69,7 @@ extension FlagSet {
     declare("tls-private-key-file", .text, help: "PEM private key for --tls-cert-file")
     declare(
       "client-ca-file", .text,
-      help: "PEM CA bundle for verifying client certificates; if unset, none are requested; "
+      help: "PEM CA bundle that enables client certificate authentication; "
         + "a certificate's Common Name (CN) is used as the user name, and its "
         + "Organization (O) values as the group names")
     declare(
@@ -99,11 +99,11 @@ extension FlagSet {
   fileprivate mutating func declareAgentFlags() {
     declare(
       "kubelet-client-certificate", .text,
-      help: "PEM client certificate for connections to node agents")
+      help: "PEM client certificate for connections to node agents (Keelson's kubelets)")
     declare("kubelet-client-key", .text, help: "PEM private key for --kubelet-client-certificate")
     declare(
       "kubelet-certificate-authority", .text,
-      help: "PEM CA bundle for verifying the serving certificates of node agents")
+      help: "PEM CA bundle for verifying the serving certificates of node agents (kubelets)")
   }
 }
 
@@ -119,7 +119,7 @@ public struct APIServerFlags {
     let texts = values.text("bind-address").split(byte: ",")
     let hosts = texts.compactMap { SocketHost(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
-      throw BadFlag("--bind-address: expected an IP address")
+      throw BadFlag("--bind-address: expected an IP address, or several separated by commas")
     }
     guard let port = UInt16(exactly: values.integer("secure-port")) else {
       throw BadFlag("--secure-port: must be between 0 and 65535")
@@ -275,7 +275,7 @@ private func serve(
       error == .addressUnavailable
       ? "the old API server is not listening on that address" : "\(error)"
     complain(
-      "--take-over: cannot take over the socket at \(configuration.address): \(reason)")
+      "--take-over: cannot take over the listening socket \(configuration.address): \(reason)")
     return 1
   } catch let error as Errno where error == .addressInUse {
     complain("--secure-port: cannot listen on \(configuration.address): \(error)")

@@ -37,12 +37,12 @@ public struct AccessFlags {
       help: "maximum number of days to retain old audit log files; 0 means no limit")
     flags.declare(
       "max-requests-inflight", .integer, default: "400",
-      help: "concurrent request limit; API Priority and Fairness uses the sum of this flag "
-        + "and --max-mutating-requests-inflight as one limit for reads and writes")
+      help: "this value plus --max-mutating-requests-inflight is the total number of "
+        + "concurrent requests that API Priority and Fairness allows")
     flags.declare(
       "max-mutating-requests-inflight", .integer, default: "200",
-      help: "concurrent request limit; API Priority and Fairness uses the sum of this flag "
-        + "and --max-requests-inflight as one limit for reads and writes")
+      help: "this value plus --max-requests-inflight is the total number of "
+        + "concurrent requests that API Priority and Fairness allows")
   }
 
   private static func declareOIDC(in flags: inout FlagSet) {
@@ -135,7 +135,8 @@ public struct AccessFlags {
     }
     if let keys = try file("oidc-jwks-file") {
       guard (try? JSONValue(parsing: keys))?["keys"]?.array != nil else {
-        throw BadFlag("--oidc-jwks-file: expected a JWK Set: {\"keys\": [...]}")
+        throw BadFlag(
+          "--oidc-jwks-file: the file must contain a JWK Set, such as {\"keys\": [...]}")
       }
       settings.keyFile = values.text("oidc-jwks-file")
     }

@@ -24,8 +24,8 @@ public enum AutoscalerFlags {
       ),
       (
         "initial-readiness-delay", \.initialReadinessDelay,
-        "a pod that becomes unready within this time after it starts is treated as never "
-          + "having been ready, so its CPU usage is ignored"
+        "time after a pod starts during which readiness changes count as startup; "
+          + "autoscalers ignore the CPU usage of a pod that has been unready since then"
       ),
     ]
   }
@@ -48,7 +48,7 @@ public enum AutoscalerFlags {
       let secondsMin = field == \.syncPeriod ? 1 : 0
       let duration = values.duration(prefix + name)
       guard duration >= .seconds(secondsMin), duration <= .seconds(86_400) else {
-        throw BadFlag("--\(prefix)\(name): \(secondsMin)s to 24h")
+        throw BadFlag("--\(prefix)\(name): must be between \(secondsMin)s and 24h")
       }
       settings[keyPath: field] = duration
     }

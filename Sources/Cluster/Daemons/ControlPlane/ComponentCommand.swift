@@ -36,8 +36,7 @@ struct ComponentCommand: Sendable {
     flags.declare(
       "master", .repeated,
       help: "comma-separated HOST:PORT addresses of API servers; this component writes directly "
-        + "to the store, and needs an API server only for writes that an admission webhook must "
-        + "check"
+        + "to the store (Keelson's etcd) and uses API servers only to run admission webhooks"
         + (isControllerManager ? " and to read pod metrics for autoscaling" : ""))
     flags.declare(
       "api-cacert", .text, help: "PEM CA bundle for verifying the API servers in --master")
@@ -54,11 +53,11 @@ struct ComponentCommand: Sendable {
       "leader-elect-lease-duration", .duration, default: "10s",
       help: "how long other instances wait before they replace a failed leader, in whole seconds")
     flags.declare(
-      "host", .text, help: "host name to append to this instance's leader election identity")
+      "host", .text, help: "host name that identifies this instance in leader election")
     flags.declare(
       "lease-file", .text,
-      help: "file in which to save the ID of the leader election lease, so that after a crash "
-        + "the restarted process need not wait for the lease to expire; use one file per instance")
+      help: "file that stores the leader election lease ID, so that a process restarted after a "
+        + "crash does not wait for its old lease to expire; use one file per instance")
     flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
     return flags
@@ -86,7 +85,8 @@ struct ComponentCommand: Sendable {
   private func declareControllerManager(in flags: inout FlagSet) {
     let names = ReconcilerTable.controllerManager().map(\.name).joined(separator: ", ")
     flags.declare(
-      "only", .repeated, help: "run only these reconcilers (controllers), comma-separated: \(names)"
+      "only", .repeated,
+      help: "comma-separated controllers to run (default: all); valid names: \(names)"
     )
     flags.declare(
       "root-ca-file", .text,
@@ -126,7 +126,9 @@ struct ComponentCommand: Sendable {
     guard isControllerManager else {
       let configuration = try values.schedulerConfiguration("config")
       for field in configuration.mootFields {
-        logger.warn("ignoring a --config field that has no effect in Keelson", ["field": field])
+        logger.warn(
+          "ignoring a setting in the --config file because it has no effect in Keelson",
+          ["field": field])
       }
       return ReconcilerTable.scheduler(configuration)
     }
@@ -139,7 +141,7 @@ struct ComponentCommand: Sendable {
     return choose(all, values)
   }
 
-  /// Prints an error and returns nil if `--only` names an unknown reconciler.
+  /// Prints an error and returns nil if `--only` names an unknown controller.
   private func choose(
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
@@ -149,11 +151,11 @@ struct ComponentCommand: Sendable {
     for name in wanted where !names.contains(name) {
       let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
       complain(
-        "--only: unknown reconciler \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
+        "--only: unknown controller \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
       return nil
     }
     if wanted.isEmpty {
-      complain("--only: expected one or more reconciler names: \(names.joined(separator: ", "))")
+      complain("--only: expected one or more controller names: \(names.joined(separator: ", "))")
       return nil
     }
     return reconcilers.filter { wanted.contains($0.name) }

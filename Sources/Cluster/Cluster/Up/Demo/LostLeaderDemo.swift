@@ -18,7 +18,9 @@ struct LostLeaderDemo {
     steps.heading("Killing the store's leader during writes:")
     let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
     guard let leader = view.leader, let process = leader.process else {
-      throw CommandError("the store has no leader", advice: "run 'keelson status' for details")
+      throw CommandError(
+        "cannot run the leader failover demo: the store has no leader",
+        advice: "run 'keelson status' for details")
     }
     let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
@@ -72,7 +74,9 @@ struct LostLeaderDemo {
       for number in 0..<acknowledged {
         let stored = try await client.get(Bytes("\(Self.prefix)\(number)"))
         guard stored?.value == Bytes("\(number)") else {
-          throw CommandError("write \(number) was acknowledged but has been lost")
+          throw CommandError(
+            "the leader failover demo failed: the store acknowledged test write \(number), "
+              + "but the value is missing or different")
         }
       }
     }
@@ -83,7 +87,7 @@ struct LostLeaderDemo {
       [member.clientURL], timeout: .seconds(1))
     try await loop.awaiting(within: Demo.limit) {
       CommandError(
-        "timed out waiting for member \(member.name) to restart",
+        "timed out waiting for store member \(member.name) to restart",
         advice: "see \(folder.log(of: member.name))")
     } _: {
       ((try? await client.status().leader) ?? 0) != 0 ? true : nil

@@ -51,7 +51,8 @@ struct IngressOption {
         for: Step([intent]), in: view, context: &context)
       guard try await access.commit(transaction) else {
         throw CommandError(
-          "the IngressClass was modified by another client at the same time", advice: "try again")
+          "cannot apply --ingress: another client changed an IngressClass at the same time",
+          advice: "run the command again")
       }
     }
     await access.client.close()
@@ -65,7 +66,8 @@ struct IngressOption {
     let present = view[Self.key]
     guard present.map(IngressClasses.isOwn) != false else {
       throw CommandError(
-        "the IngressClass \(Self.key.name) belongs to another controller",
+        "cannot apply --ingress: the IngressClass \"\(Self.key.name)\" already exists "
+          + "and belongs to another ingress controller",
         advice: "create an IngressClass with a different name; see 'keelson help ingress'")
     }
     guard let selector else { return present.map { .delete($0, DeleteOptions()) } }

@@ -21,7 +21,7 @@ struct NetworkOptions {
         + "supports it, otherwise nftables (default auto)")
     flags.declare(
       "ipvs-scheduler", .text,
-      help: "IPVS load-balancing algorithm (default wrr, weighted round robin)")
+      help: "IPVS load-balancing algorithm for Services (default wrr, weighted round robin)")
     flags.declare(
       "policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
   }

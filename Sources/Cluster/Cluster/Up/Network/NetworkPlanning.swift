@@ -81,7 +81,7 @@ struct NetworkPlanning {
   private func checkProxyMode(of plan: ClusterPlan) throws {
     guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
     throw CommandError(
-      "the kernel has no IPVS support",
+      "cannot use the ipvs proxy mode: the kernel has no IPVS support",
       advice: "run modprobe ip_vs, or use 'keelson up --proxy-mode nftables'")
   }
 

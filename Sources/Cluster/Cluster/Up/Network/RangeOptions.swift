@@ -42,7 +42,7 @@ struct RangeOptions {
     guard ipv6.clusterRange.prefixLength <= lengthMax else {
       throw BadFlag(
         "--cluster-cidr: \(ipv6.clusterRange) is too small to give each node a /64; "
-          + "specify an IPv6 range of /\(lengthMax) or larger after the IPv4 range")
+          + "use an IPv6 range with a prefix length of at most \(lengthMax)")
     }
     plan.network.ipv6 = ipv6
   }

@@ -80,7 +80,7 @@ public struct Inventory: Sendable {
     }
     let destination = try field["ssh"].scalar() ?? "\(address)"
     if let other = entries.first(where: { $0.destination == destination }) {
-      throw field["ssh"].error("is already used by \(other.host.name)")
+      throw field["ssh"].error("the host \(other.host.name) already uses this SSH destination")
     }
     if clusterFlags.contains("--api-address=\(address)") {
       throw field["address"].error("must differ from cluster.api-address")
@@ -101,7 +101,9 @@ public struct Inventory: Sendable {
   private mutating func readCluster(_ cluster: JSONField) throws(JSONFieldError) {
     for name in try cluster.keys() {
       let flag = cluster[name]
-      if Self.flagsOfOneHost.contains(name) { throw flag.error("is not a cluster-wide setting") }
+      if Self.flagsOfOneHost.contains(name) {
+        throw flag.error("is not a cluster-wide setting; remove it from the cluster section")
+      }
       for item in flag.value.array == nil ? [flag] : flag.elements {
         if let text = try item.scalar() { clusterFlags.append("--\(name)=\(text)") }
       }
