@@ -127,7 +127,9 @@ public final class APIServer {
         try predecessor.dismiss()
         logger.info("took over the listening sockets; stopping the previous API server")
       } catch {
-        logger.warn("failed to take over from the previous API server", ["error": error])
+        logger.warn(
+          "failed to replace the previous API server process (--take-over); it may still be running",
+          ["error": error])
       }
     }
   }

@@ -70,7 +70,10 @@ final class AuditLog {
 
   private func lose(_ count: Int, _ reason: String) {
     lost.increment(by: UInt64(count))
-    if !isFailing { logger.warn("failed to write audit events", ["reason": reason]) }
+    if !isFailing {
+      logger.warn(
+        "failed to write to the audit log; audit events are being dropped", ["reason": reason])
+    }
     isFailing = true
   }
 }

@@ -48,7 +48,8 @@ public final class ComponentProcess {
         try crashContext.abortStalledWork(afterSeconds: Self.keySecondsMax)
       } catch {
         logger.warn(
-          "failed to set up the detection of objects that crash a reconciler", ["error": error])
+          "failed to set up crash protection; an object that causes this process to crash or "
+            + "hang might not be skipped after a restart", ["error": error])
       }
     }
     let host = CoreHost(ControlComponent(configuration), on: loop)

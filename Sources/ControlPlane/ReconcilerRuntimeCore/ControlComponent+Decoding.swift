@@ -96,7 +96,9 @@ extension ControlComponent {
       }
     }
     guard let object = needed.first else { return }
-    throw .failed("the store key \(object.key.bytes.text) is unreadable; restore or delete the key")
+    throw .failed(
+      "this change depends on the store (etcd) key \(object.key.bytes.text), which is "
+        + "unreadable; restore the key from a backup or delete it")
   }
 }
 

@@ -28,7 +28,8 @@ extension SchedulerConfiguration {
     }
     guard let document = documents.first, documents.count == 1 else {
       throw BadFlag(
-        "\(path): expected one KubeSchedulerConfiguration; see 'keelson help scheduler'")
+        "\(path): the file must contain exactly one KubeSchedulerConfiguration; "
+          + "see 'keelson help scheduler'")
     }
     do {
       try self.init(document.value)

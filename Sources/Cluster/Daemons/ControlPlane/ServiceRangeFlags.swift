@@ -7,7 +7,8 @@ enum ServiceRangeFlags {
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "service-cidr", .text, default: "\(ServiceRanges().ipv4)",
-      help: "CIDR range of Service IPs; for dual-stack, append a comma and an IPv6 range")
+      help: "CIDR range of Service IPs; the IPv4 range cannot be changed; for dual-stack, "
+        + "append a comma and an IPv6 range")
   }
 
   static func ranges(_ values: FlagValues) throws(BadFlag) -> ServiceRanges {

@@ -19,13 +19,13 @@ enum SigningFlags {
   }
 
   static func declare(in flags: inout FlagSet) {
-    let own = SigningRequest.Signer.allCases.map { (prefix(of: $0), $0.rawValue) }
+    let own = SigningRequest.Signer.allCases.map { (prefix(of: $0), "the signer \($0.rawValue)") }
     for (prefix, signer) in [
-      (general, "any CertificateSigningRequest signer that has no CA of its own")
+      (general, "any signer whose own --cluster-signing-*-cert-file flag is not set")
     ] + own {
       flags.declare(
         "\(prefix)-cert-file", .text,
-        help: "PEM CA certificate used to issue certificates for \(signer)")
+        help: "PEM CA certificate used to sign CertificateSigningRequests for \(signer)")
       flags.declare("\(prefix)-key-file", .text, help: "PEM private key for --\(prefix)-cert-file")
     }
     flags.declare(
@@ -59,16 +59,17 @@ enum SigningFlags {
       certificate: try read(certificate, values, Certificate.init(pem:)),
       key: try read(key, values) { try PrivateKey(pem: $0) })
     guard authority.canSign else {
-      throw BadFlag("--\(certificate): expected a CA certificate that matches --\(key)")
+      throw BadFlag(
+        "--\(certificate): expected a CA certificate that matches the private key in --\(key)")
     }
     // The store reads a certificate's O as a role: a user of the group `root` would own it.
     if !values.text("cert").isEmpty,
       authority.hasSigned(try read("cert", values, Certificate.init(pem:)))
     {
       throw BadFlag(
-        "--\(certificate): this CA also signed the store client certificate (--cert), so the "
-          + "certificates that it issues would grant access to the store; use a separate CA "
-          + "for API users")
+        "--\(certificate): must not be the CA that signed --cert, the client certificate for "
+          + "the store (etcd), because every issued certificate could then grant access to the "
+          + "store; use a separate CA")
     }
     return authority
   }

@@ -62,7 +62,8 @@ private func runAgent(_ values: FlagValues) -> Int32 {
 private func runHollowAgents(_ values: FlagValues) -> Int32 {
   let prefix = values.text("node-prefix")
   guard NodeKeys.isValidName(prefix + "1") else {
-    complain("--node-prefix: expected lowercase letters, digits, '-' and '.'")
+    complain(
+      "--node-prefix: expected a prefix such as hollow- (lowercase letters, digits, '-' and '.')")
     return 2
   }
   var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))

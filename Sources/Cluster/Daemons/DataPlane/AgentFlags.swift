@@ -21,16 +21,21 @@ public struct AgentFlags {
     flags.declare("node", .text, help: "name of this node")
     flags.declare(
       "hollow", .integer, default: "0",
-      help: "number of simulated nodes to run instead of a real node; requires a --cert "
-        + "with write access to their keys in the store, such as the admin certificate")
+      help: "number of simulated nodes to run instead of a real node; --cert must be allowed to "
+        + "register all of them, so use the admin certificate")
     flags.declare(
       "node-prefix", .text, default: "hollow-", help: "name prefix for hollow (simulated) nodes")
     flags.declare("seed", .integer, default: "1", help: "random seed for hollow (simulated) nodes")
     flags.declare(
-      "dir", .text, help: "directory for the node's data (default <cluster directory>/nodes/<name>)"
+      "dir", .text,
+      help: "directory for the node's data (default "
+        + "\(ClusterDirectory.defaultPath)/nodes/<node name>)"
     )
-    flags.declare("endpoints", .repeated, help: "comma-separated URLs of the store members")
-    flags.declare("cacert", .text, help: "PEM CA bundle for verifying the store members")
+    flags.declare(
+      "endpoints", .repeated, help: "comma-separated client URLs of the store (etcd) members")
+    flags.declare(
+      "cacert", .text,
+      help: "PEM CA bundle for verifying the certificates of the store (etcd) members")
     flags.declare(
       "cert", .text,
       help: "PEM client certificate for the store; its subject must have CN=<node name> and "
@@ -39,20 +44,20 @@ public struct AgentFlags {
     flags.declareKeepaliveFlags()
     flags.declare(
       "address", .text, default: "127.0.0.1",
-      help: "IP address to listen on and to report as the node's InternalIP; IPV4,IPV6 for "
-        + "dual-stack")
+      help: "IP address to listen on and to report as the node's InternalIP; for dual-stack, "
+        + "append a comma and an IPv6 address")
     flags.declare(
       "port", .integer, default: "10250",
       help: "HTTPS port on which to serve logs, exec and metrics to API servers; 0 selects a free "
         + "port")
     flags.declare(
       "tls-cert-file", .text,
-      help: "PEM serving certificate for --port, with the node name as its DNS name; if unset, "
-        + "the port is not opened")
+      help: "PEM serving certificate for the agent's HTTPS port (--port); must include the node "
+        + "name as a DNS name; if unset, the port is not opened")
     flags.declare("tls-private-key-file", .text, help: "PEM private key for --tls-cert-file")
     flags.declare(
       "client-ca-file", .text,
-      help: "PEM CA bundle for verifying the client certificates of requests to --port")
+      help: "PEM CA bundle for verifying clients that connect to the agent's HTTPS port (--port)")
     flags.declare(
       "restart-backoff", .duration, default: "10s",
       help: "initial back-off delay for a container that keeps failing; doubles up to 5m")
@@ -83,9 +88,9 @@ public struct AgentFlags {
   private static func declareContainers(in flags: inout FlagSet) {
     flags.declare(
       "runtime", .text,
-      help: "how to run pods that have no RuntimeClass: \"containers\", or \"process\" to "
-        + "run them directly on the host (default: keep the current setting; a new node "
-        + "uses containers if the host supports them)")
+      help: "runtime for pods that have no RuntimeClass: \"containers\" or \"process\"; "
+        + "\"process\" runs pods directly on the host (default: the runtime that this node last "
+        + "used; on a new node, containers if the host supports them)")
     flags.declare(
       "host-processes", .text, default: "on",
       help: "allow pods to run directly on the host, without a container: on or off; does "
@@ -98,7 +103,8 @@ public struct AgentFlags {
       help: "directory in which to store container images (default <dir>/images)")
     flags.declare(
       "registries", .text,
-      help: "file with registry mirrors and credentials (default <dir>/registries.yaml)")
+      help: "YAML file that lists image registry mirrors and credentials (default "
+        + "<dir>/registries.yaml)")
   }
 
   private static func declareNetwork(in flags: inout FlagSet) {
@@ -115,14 +121,14 @@ public struct AgentFlags {
         + "masqueraded")
     flags.declare(
       "non-masquerade-cidr", .repeated,
-      help: "additional comma-separated CIDR ranges, such as the node network, to which pod "
-        + "traffic is not masqueraded")
+      help: "comma-separated CIDR ranges outside --cluster-cidr, such as the node network; pod "
+        + "traffic to these ranges is not masqueraded")
     flags.declare(
       "service-cidr", .text, default: "\(network.serviceRange)", help: "CIDR range of Service IPs")
     flags.declare(
       "overlay", .text, default: network.overlay.rawValue,
-      help: "overlay network, which determines the pod MTU: none or vxlan; must match the node's "
-        + "proxy")
+      help: "overlay network between nodes: none or vxlan; determines the pod MTU and must match "
+        + "the --overlay flag of 'keelson proxy'")
     flags.declare(
       "policy", .text, default: "on", help: "whether this node enforces NetworkPolicies: on or off"
     )
@@ -142,8 +148,8 @@ public struct AgentFlags {
       help: "DNS domain of the cluster, added to the search list of pods")
     flags.declare(
       "resolv-conf", .text,
-      help: "resolv.conf file from which pods inherit DNS settings; an empty value inherits "
-        + "nothing (default: the host's file)")
+      help: "resolv.conf file from which pods inherit DNS settings; an empty value disables "
+        + "inheritance (default: the host's resolv.conf)")
     flags.declare(
       "allowed-unsafe-sysctls", .repeated,
       help: "comma-separated unsafe sysctls, or patterns ending in *, that pods may set")
@@ -154,7 +160,8 @@ public struct AgentFlags {
     let node = values.text("node")
     guard NodeKeys.isValidName(node) else {
       throw BadFlag(
-        "--node: expected a name that consists of lowercase letters, digits, '-' and '.'")
+        "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
+          + "'-' and '.')")
     }
     let folder = try path("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).node(node)
     var configuration = AgentConfiguration(
@@ -213,7 +220,9 @@ public struct AgentFlags {
         podRange: pods, clusterRange: cluster, serviceRange: services,
         nodeAddress: values.addresses("address")?.first(of: .v6))
     } else if pods.v6 != nil || cluster.v6 != nil || services.v6 != nil {
-      throw BadFlag("--pod-cidr, --cluster-cidr and --service-cidr must use the same IP families")
+      throw BadFlag(
+        "--pod-cidr, --cluster-cidr and --service-cidr must use the same IP families; "
+          + "add an IPv6 range to all three flags or to none")
     }
     return network
   }
@@ -252,7 +261,7 @@ public struct AgentFlags {
         "--tls-cert-file, --tls-private-key-file and --client-ca-file must be set together")
     }
     guard let host = SocketHost(address) else {
-      throw BadFlag("--address: expected an IP address to listen on")
+      throw BadFlag("--address: expected an IP address of this host, such as 192.0.2.10")
     }
     guard let port = UInt16(exactly: values.integer("port")) else {
       throw BadFlag("--port: must be between 0 and 65535")

@@ -16,11 +16,12 @@ struct DNSFlags {
     flags.declareStoreFlags()
     flags.declare(
       "table", .text,
-      help: "read Services, EndpointSlices and Nodes from this file instead of from the store, "
-        + "and reload the file when it changes")
+      help: "YAML file from which to read Services, EndpointSlices and Nodes instead of from the "
+        + "store (etcd); reloaded when it changes")
     flags.declare(
       "listen", .text,
-      help: "IP:PORT on which to serve DNS (default: the tenth address of --service-cidr, port 53)")
+      help: "IP:PORT on which to serve DNS (default: port 53 on the tenth address of "
+        + "--service-cidr, such as 10.96.0.10:53)")
     flags.declare(
       "cluster-domain", .text, default: network.clusterDomain, help: "DNS domain of the cluster")
     flags.declare(
@@ -37,8 +38,8 @@ struct DNSFlags {
       help: "CIDR ranges of clients that may send queries, in addition to pods and nodes")
     flags.declare(
       "resolv-conf", .text, default: "/etc/resolv.conf",
-      help: "file that lists the upstream DNS servers for names outside the cluster; empty for "
-        + "none")
+      help: "resolv.conf file that lists the upstream DNS servers for names outside the cluster; "
+        + "if the value is empty, only --forward is used")
     flags.declare(
       "forward", .repeated, help: "upstream DNS servers, as ADDRESS[:PORT]; overrides --resolv-conf"
     )
@@ -48,12 +49,13 @@ struct DNSFlags {
     flags.declare(
       "data-dir", .text,
       help:
-        "directory in which to cache DNS records, so that the server can start without the store")
+        "directory in which to cache DNS records, so that the DNS server can start while the "
+        + "store (etcd) is unavailable")
     flags.declare(
       "agent-dir", .repeated,
-      help: "data directory (--dir) of a node agent; the DNS server reads each pod's "
-        + "resolv.conf from it and applies the search domains on the server side, so that "
-        + "pods send fewer queries")
+      help: "data directory of the node agent ('keelson agent --dir'); if set, the DNS server "
+        + "tries each pod's search domains itself, like CoreDNS autopath, so that pods send "
+        + "fewer queries")
     flags.declare(
       "metrics-address", .text, default: "127.0.0.1:9153",
       help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; port 0 selects a "
@@ -86,9 +88,10 @@ struct DNSFlags {
     guard let text = text("listen") else {
       return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
-    // A socket on 0.0.0.0 would answer from another address than the one that was asked.
+    // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
     guard let address = Self.server(text), case .v4(let bits) = address.host, bits != 0 else {
-      throw BadFlag("--listen: expected one IPv4 address and a port, such as 10.96.0.10:53")
+      throw BadFlag(
+        "--listen: expected an IPv4 address other than 0.0.0.0 and a port, such as 10.96.0.10:53")
     }
     return address.endpoint
   }
@@ -96,7 +99,7 @@ struct DNSFlags {
   private func furtherClients() throws(BadFlag) -> [IPRange] {
     let allowed = values.list("allow").compactMap { IPRange($0) }
     guard allowed.count == values.list("allow").count else {
-      throw BadFlag("--allow: expected IPv4 ranges, such as 192.0.2.0/24")
+      throw BadFlag("--allow: expected CIDR ranges, such as 192.0.2.0/24")
     }
     guard text("node-ip") != nil else { return allowed }
     guard let addresses = values.addresses("node-ip") else {
@@ -110,7 +113,9 @@ struct DNSFlags {
     if given.isEmpty, let path = text("resolv-conf") { return .listed(path: path) }
     let servers = given.compactMap(Self.server)
     guard servers.count == given.count else {
-      throw BadFlag("--forward: expected addresses, such as 192.0.2.53 or [2001:db8::53]:5353")
+      throw BadFlag(
+        "--forward: expected IP addresses with optional ports, such as 192.0.2.53 or "
+          + "[2001:db8::53]:5353")
     }
     return .fixed(servers)
   }

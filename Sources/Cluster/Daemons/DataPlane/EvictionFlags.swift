@@ -35,8 +35,8 @@ struct EvictionFlags {
         + "pods are evicted if the resource stays below the threshold for this long")
     flags.declare(
       "eviction-max-pod-grace-period", .integer, default: "0",
-      help: "maximum termination grace period in seconds for a soft eviction; if negative, the "
-        + "pod's own value is used")
+      help: "maximum termination grace period in seconds for a soft eviction; 0 is treated as "
+        + "1; if negative, the pod's terminationGracePeriodSeconds is used")
     flags.declare(
       "eviction-minimum-reclaim", .text,
       help: "minimum amount to reclaim beyond an eviction threshold, such as "
@@ -60,7 +60,8 @@ struct EvictionFlags {
     for signal in PressureSignal.allCases
     where settings.soft[signal] != nil && settings.softPeriods[signal] == nil {
       throw BadFlag(
-        "--eviction-soft: \(signal.rawValue) requires a value in --eviction-soft-grace-period")
+        "--eviction-soft: the threshold for \(signal.rawValue) has no grace period; "
+          + "set one, such as --eviction-soft-grace-period \(signal.rawValue)=1m30s")
     }
     let (grace, limit) = (
       values.integer("eviction-max-pod-grace-period"), DisruptionTerms.graceSecondsLimit
@@ -90,8 +91,9 @@ struct EvictionFlags {
       let parts = entry.split(separator: separator).map(String.init)
       guard parts.count == 2, let value = read(parts[1]) else {
         throw BadFlag(
-          "--\(flag): \"\(entry)\": expected SIGNAL\(separator)VALUE, with an eviction signal such "
-            + "as memory.available and a value such as \(examples)"
+          "--\(flag): invalid entry \"\(entry)\": expected SIGNAL\(separator)VALUE, where SIGNAL "
+            + "is an eviction signal such as memory.available and VALUE is, for example, "
+            + examples
         )
       }
       guard let signal = PressureSignal(rawValue: parts[0]) else {

@@ -20,12 +20,13 @@ public struct ProxyFlags {
     flags.declare("node", .text, help: "name of this node")
     flags.declare(
       "node-ip", .text,
-      help: "IP address at which other nodes reach this node; IPV4,IPV6 for dual-stack")
+      help: "IP address at which other nodes reach this node; for dual-stack, append a comma and "
+        + "an IPv6 address")
     flags.declareStoreFlags()
     flags.declare(
       "table", .text,
-      help: "read Services, EndpointSlices and Nodes from this file instead of from the store, "
-        + "and reload the file when it changes")
+      help: "YAML file from which to read Services, EndpointSlices and Nodes instead of from the "
+        + "store (etcd); reloaded when it changes")
     flags.declare(
       "cluster-cidr", .text, default: "\(network.clusterRange)",
       help: "CIDR range of all pod IPs in the cluster")
@@ -63,7 +64,8 @@ public struct ProxyFlags {
   func settings() throws(BadFlag) -> ProxySettings {
     guard NodeKeys.isValidName(values.text("node")) else {
       throw BadFlag(
-        "--node: expected a name that consists of lowercase letters, digits, '-' and '.'")
+        "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
+          + "'-' and '.')")
     }
     var settings = ProxySettings(node: values.text("node"), networks: try networks())
     settings.mode = try mode()
@@ -71,8 +73,8 @@ public struct ProxyFlags {
     settings.overlay = try overlay()
     if settings.overlay == .vxlan, settings.networks[0].family == .v6 {
       throw BadFlag(
-        "--overlay vxlan requires IPv4: set both IP families in --node-ip, --cluster-cidr "
-          + "and --service-cidr")
+        "--overlay vxlan requires IPv4, but this node has only IPv6; add IPv4 values to "
+          + "--node-ip, --cluster-cidr and --service-cidr, or use --overlay none")
     }
     settings.routesPods = values.boolean("pod-routes")
     settings.syncPeriod = values.duration("sync-period")

@@ -8,7 +8,10 @@ extension FlagSet {
     declare(
       "tls-min-version", .text, default: "VersionTLS12",
       help: "minimum TLS version: VersionTLS12 or VersionTLS13")
-    declare("tls-cipher-suites", .repeated, help: "allowed TLS cipher suites, comma-separated")
+    declare(
+      "tls-cipher-suites", .repeated,
+      help: "comma-separated names of the allowed TLS cipher suites, such as "
+        + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
   }
 }
 

@@ -19,7 +19,7 @@ enum ExtensionProxy {
       exchange.request.target.utf8.allSatisfy({ $0 > 0x20 })
     else {
       throw .badRequest(
-        "the path must not contain a space, an encoded slash, or a '.' or '..' segment")
+        "the request path must not contain a space, an encoded slash, or a '.' or '..' segment")
     }
     var call: ExtensionCall
     do throws(Availability) {
@@ -57,7 +57,9 @@ enum ExtensionProxy {
       guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), bytes.first != 0x20, bytes.last != 0x20
       else {
         throw .badRequest(
-          "\(GoText.quoted(value)) cannot be sent in a header to an extension API server")
+          "cannot forward the request to the extension API server: the user attribute "
+            + "\(GoText.quoted(value)) contains a control character, or starts or ends with a space"
+        )
       }
       fields.append(Bytes("x-remote-" + name), Bytes(value))
     }

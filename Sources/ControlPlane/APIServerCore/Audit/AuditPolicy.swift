@@ -131,7 +131,7 @@ public struct AuditPolicy: Equatable, Sendable {
     try field.allow(["group", "resources", "resourceNames"])
     let (plurals, names) = try (field["resources"].strings(), field["resourceNames"].strings())
     guard names.isEmpty || !plurals.isEmpty else {
-      throw field["resourceNames"].error("requires at least one entry in resources")
+      throw field["resourceNames"].error("cannot be set unless the same entry also lists resources")
     }
     return Resources(group: field["group"].value.string ?? "", plurals: plurals, names: names)
   }

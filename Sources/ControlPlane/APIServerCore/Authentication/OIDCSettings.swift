@@ -39,7 +39,7 @@ public struct OIDCSettings: Equatable, Sendable {
   /// Validates the claims of a token with a valid signature (OpenID Connect Core 1.0 §3.1.3.7).
   func user(of claims: JSONValue, now: WallTime) throws(Refusal) -> UserInfo {
     guard claims["iss"] == .string(issuer) else {
-      throw Refusal("the token was issued by a different issuer")
+      throw Refusal("the token's issuer (iss claim) does not match --oidc-issuer-url")
     }
     guard Self.texts(claims["aud"])?.contains(exactly: clientID) == true else {
       throw Refusal("expected audience \(GoText.quoted(clientID))")
@@ -52,16 +52,20 @@ public struct OIDCSettings: Equatable, Sendable {
       throw Refusal("token is not valid yet")
     }
     for (name, wanted) in requiredClaims.sorted(by: <) where claims[name] != .string(wanted) {
-      throw Refusal("required claim \(name) is missing or has a different value")
+      throw Refusal("required claim \(name) is missing or does not match --oidc-required-claim")
     }
     guard let name = claims[usernameClaim]?.string, !name.isEmpty else {
-      throw Refusal("claim \(GoText.quoted(usernameClaim)) is missing, empty or not a string")
+      throw Refusal(
+        "the token's username claim \(GoText.quoted(usernameClaim)) is missing, empty or not "
+          + "a string")
     }
     if usernameClaim == "email", let verified = claims["email_verified"], verified != true {
       throw Refusal("email not verified")
     }
     guard let groups = Self.texts(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
-      throw Refusal("claim \(GoText.quoted(groupsClaim)) is neither a string nor a list of strings")
+      throw Refusal(
+        "the token's groups claim \(GoText.quoted(groupsClaim)) must be a string or a list of "
+          + "strings")
     }
     let own = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
     var user = UserInfo(name: namePrefix + name, groups: own + [UserInfo.authenticated])

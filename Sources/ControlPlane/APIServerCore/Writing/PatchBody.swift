@@ -97,7 +97,8 @@ enum PatchBody: Equatable, Sendable {
       } catch {
         switch error {
         case .failed(let index, .tooDeep):
-          throw .badRequest("operation \(index) of the JSON patch nests the object too deeply")
+          throw .badRequest(
+            "JSON patch operation \(index) would make the object exceed the maximum nesting depth")
         case .failed(let index, .copiesTooMuch):
           throw APIStatus(
             413, "RequestEntityTooLarge",

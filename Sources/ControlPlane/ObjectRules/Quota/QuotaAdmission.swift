@@ -50,7 +50,9 @@ public struct QuotaAdmission {
       return (quota, delta.only { quota.hard[$0] != nil && delta[$0]?.isZero == false })
     }.filter { !$0.1.names.isEmpty }
     guard charges.count <= Self.chargesMax else {
-      throw forbidden("more than \(Self.chargesMax) resource quotas apply to this object")
+      throw forbidden(
+        "too many ResourceQuotas apply to this object (the limit is \(Self.chargesMax)); "
+          + "merge or delete some of the ResourceQuotas in the namespace")
     }
     for (quota, asked) in charges {
       var used = quota.used
