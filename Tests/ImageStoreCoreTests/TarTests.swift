@@ -71,8 +71,10 @@ import Testing
       bytes.replaceSubrange(start + 148..<start + 156, with: (sum + "        ").utf8.prefix(8))
       outcomes.insert(complaint { try read(Bytes(bytes), by: 700).entries.map(LayerChange.init) })
     }
-    for reason in ["out of range", "too large", "record is malformed", "unknown type", "truncated"]
-    {
+    for reason in [
+      "out of range", "larger than 1 MiB", "(PAX) file header is malformed", "unknown file type",
+      "truncated",
+    ] {
       #expect(outcomes.contains { $0.contains(reason) }, "\(reason)")
     }
   }

@@ -55,7 +55,8 @@ public enum WriteCheck {
   private static func checkKey(_ key: StoreKey) throws(Rejection) {
     guard StoreKey(key.bytes) != key else { return }
     throw .badRequest(
-      "invalid storage key \(key.bytes.text.truncated()): a name is empty or contains '/'")
+      "invalid storage key \(key.bytes.text.truncated()): "
+        + "the object's name or namespace is empty or contains '/'")
   }
 
   private static func checkSyntax(

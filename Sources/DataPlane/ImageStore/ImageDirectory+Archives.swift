@@ -12,7 +12,8 @@ extension ImageDirectory {
       let archive = try LoadedArchive(Self.seekable(file, in: workspace), into: workspace)
       let entries = try archive.entries()
       guard name == nil || Set(entries.map(\.content)).count == 1 else {
-        throw LoadedArchive.failure("it contains several images, but --name applies to only one")
+        throw LoadedArchive.failure(
+          "it contains several images, but --name applies to only one; omit --name")
       }
       return try entries.prefix(name == nil ? entries.count : 1).map { entry in
         guard let name = try name ?? entry.name.map(ImageReference.init) else {

@@ -36,7 +36,9 @@ struct LoadedArchive {
       try document(ArchiveIndex.ociPath).map(ArchiveIndex.entries(oci:))
       ?? document(ArchiveIndex.dockerPath).map(ArchiveIndex.entries(docker:)) ?? []
     if entries.isEmpty {
-      throw Self.failure("it has no index.json or manifest.json that lists an image")
+      throw Self.failure(
+        "it has no index.json or manifest.json that lists an image; create the archive with "
+          + "'docker save' or 'keelson image save'")
     }
     return entries
   }
@@ -56,7 +58,8 @@ struct LoadedArchive {
   private func file(_ name: String) throws -> Descriptor {
     let path = TarPath(name)
     guard let blob = files[links[path] ?? path] else {
-      throw Self.failure("it does not contain \(path)")
+      throw Self.failure(
+        "it does not contain \(path), which the image requires; export the image again")
     }
     return blob
   }

@@ -92,7 +92,7 @@ extension DelegatedStep {
       let read = try list.map { json throws(Rejection) in try Self.intent(json, in: view) }
       let current = read.compactMap { $0 }
       guard Set(current.map(\.objectKind)).count == current.count else {
-        throw Self.malformed("at most one object of each kind may be written")
+        throw Self.malformed("the request must not change more than one object of the same kind")
       }
       intents = current.count == read.count ? current : nil
     }
@@ -100,7 +100,7 @@ extension DelegatedStep {
     private static func intent(_ json: JSONValue, in view: ClusterView) throws(Rejection) -> Intent?
     {
       guard case .object(let key)? = StoreKey(Bytes(json["key"]?.string ?? "")) else {
-        throw malformed("a key does not refer to an API object")
+        throw malformed("the \"key\" field must be the storage key of an API object")
       }
       let verb = json["verb"]?.string ?? ""
       let object = json["value"]?.object ?? JSONObject()
@@ -129,7 +129,8 @@ extension DelegatedStep {
         return .updateSubresource(from: old, to: object, .ephemeralContainers)
       case ("bind", .pod) where json["value"]?.string?.isEmpty == false:
         return .bind(pod: old, node: json["value"]?.string ?? "")
-      default: throw malformed("\(GoText.quoted(verb)) is not supported for \(key.kind.plural)")
+      default:
+        throw malformed("the verb \(GoText.quoted(verb)) is not supported for \(key.kind.plural)")
       }
     }
 

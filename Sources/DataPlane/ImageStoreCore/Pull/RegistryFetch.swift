@@ -125,7 +125,7 @@ public struct RegistryFetch: Sendable {
 
   /// Names the current request in messages, without a query, which may hold a signature.
   public var subject: String {
-    if realm != nil { return "token from \(url.authority)" }
+    if realm != nil { return "requesting an access token from \(url.authority)" }
     return resource.description + (url.hasOrigin(of: home) ? "" : " at \(url.authority)")
   }
 
@@ -137,7 +137,9 @@ public struct RegistryFetch: Sendable {
       throw failure("the server redirected to an invalid URL")
     }
     guard next.scheme == "https" || url.scheme == "http" else {
-      throw failure("the server redirected to http://\(next.authority), which is not encrypted")
+      throw failure(
+        "refusing to follow a redirect from HTTPS to http://\(next.authority), "
+          + "which is not encrypted")
     }
     url = next
   }

@@ -17,12 +17,13 @@ public enum LayerChange: Equatable, Sendable {
     } else if path.name.utf8.starts(with: Self.prefix) {
       let name = String(decoding: Array(path.name.utf8).dropFirst(Self.prefix.count), as: UTF8.self)
       guard !["", ".", ".."].contains(name) else {
-        throw .tar("\(path) is not a valid whiteout file")
+        throw .tar(
+          "\(path) is not a valid whiteout file (a marker for a deleted file); rebuild the image")
       }
       self = .whiteout(TarPath("\(path.parent)/\(name)"))
     } else {
       guard entry.kind == .folder || !path.parts.isEmpty else {
-        throw .tar("its root entry is not a directory")
+        throw .tar("the entry for the root path (/) is not a directory; rebuild the image")
       }
       var entry = entry
       // Trusted attributes steer overlayfs, and SELinux labels are those of the builder's host.

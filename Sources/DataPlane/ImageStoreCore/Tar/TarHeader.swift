@@ -30,7 +30,7 @@ struct TarHeader {
     precondition(block.count == Self.blockBytes, "a header is one block")
     self.block = block
     guard number(Field.checksum) == Self.checksum(of: block) else {
-      throw .tar("a header has an invalid checksum")
+      throw .tar("a header has an invalid checksum; the file is corrupt or is not in tar format")
     }
   }
 
@@ -76,7 +76,7 @@ struct TarHeader {
     case "3": return try .characterDevice(major: value(Field.major), minor: value(Field.minor))
     case "4": return try .blockDevice(major: value(Field.major), minor: value(Field.minor))
     case "6": return .fifo
-    default: throw .tar("\(name) has the unknown type \(type)")
+    default: throw .tar("the entry \(name) has the unknown file type '\(type)'")
     }
   }
 
@@ -86,7 +86,7 @@ struct TarHeader {
   ) throws(ImageError) -> Value {
     let found = if let record { Int64(record.name) } else { number(field) }
     guard let found, found >= 0, let value = Value(exactly: found) else {
-      throw .tar("a number in a header is out of range")
+      throw .tar("a numeric field in a file header is invalid or out of range")
     }
     return value
   }

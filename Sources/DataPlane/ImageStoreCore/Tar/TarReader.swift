@@ -75,7 +75,10 @@ public struct TarReader: Sendable {
     let header = try TarHeader(block.array)
     if "xgLK".unicodeScalars.contains(header.type) {
       let size: Int = try header.value(TarHeader.Field.size)
-      guard size <= Self.recordBytesMax - recordBytes else { throw .tar("a header is too large") }
+      guard size <= Self.recordBytesMax - recordBytes else {
+        throw .tar(
+          "the extended headers of a file are larger than \(Self.recordBytesMax >> 20) MiB")
+      }
       recordBytes += size
       padding = TarHeader.padding(after: Int64(size))
       state = .extended(type: header.type, sizeBytes: size)
@@ -111,7 +114,7 @@ public struct TarReader: Sendable {
       guard let space = rest.firstOffset(where: { $0 == UInt8(ascii: " ") }),
         let equals = rest.firstOffset(from: space, where: { $0 == UInt8(ascii: "=") }),
         let length = Int(rest.prefix(space).name), equals + 1 < length, length <= rest.count
-      else { throw .tar("a pax record is malformed") }
+      else { throw .tar("an extended (PAX) file header is malformed") }
       records[rest[(space + 1)..<equals].name] = rest[(equals + 1)..<(length - 1)]
       rest = rest.dropFirst(length)
     }

@@ -79,7 +79,7 @@ final class APIServerClient {
     case .failure(let error): trouble = "\(error)"
     }
     if let trouble, !areEventsFailing {
-      logger.warn("failed to write an event", ["error": trouble])
+      logger.warn("failed to send an Event to the API server", ["error": trouble])
     }
     areEventsFailing = trouble != nil
     recorder.take(.answered(status: status))

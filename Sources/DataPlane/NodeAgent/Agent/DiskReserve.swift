@@ -17,7 +17,7 @@ struct DiskReserve {
       try Files.open(path, [.write, .create]).write(Bytes([UInt8](repeating: 1, count: Self.bytes)))
     } catch {
       logger.warn(
-        "failed to reserve disk space for use when the disk is full",
+        "failed to create the file that reserves disk space for stopping pods on a full disk",
         ["path": path, "error": error])
       release()
     }
@@ -37,7 +37,9 @@ struct DiskReserve {
     do throws(Errno) {
       try Files.removeTree(path)
     } catch {
-      logger.warn("failed to release the reserved disk space", ["path": path, "error": error])
+      logger.warn(
+        "failed to delete the file that reserves disk space for stopping pods on a full disk",
+        ["path": path, "error": error])
     }
   }
 }

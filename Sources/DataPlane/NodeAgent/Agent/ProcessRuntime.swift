@@ -49,7 +49,8 @@ final class ProcessRuntime {
     watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
     if watch?.isPolling == true {
       logger.warn(
-        "reached the per-user inotify limit; polling for file changes twice a second instead")
+        "reached the per-user inotify limit; polling for file changes twice a second instead; "
+          + "increase the sysctl fs.inotify.max_user_instances or fs.inotify.max_user_watches")
     }
     caller = try ContainerCaller(podsFolder: configuration.podsFolder, loop: loop) {
       [weak self] call, outcome in

@@ -46,7 +46,9 @@ final class SupervisorProcesses {
     } catch {
       // A late answer must not be taken for that of the next request.
       endTemplate()
-      logger.error("failed to start a pod supervisor", ["pod": pod.uid, "error": error])
+      logger.error(
+        "failed to start a pod supervisor (the process that runs a pod's containers)",
+        ["pod": pod.uid, "error": error])
       onEnd(.failed("cannot start the pod supervisor: \(error)"))
     }
   }

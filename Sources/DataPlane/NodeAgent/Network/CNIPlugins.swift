@@ -21,7 +21,9 @@ struct CNIPlugins {
       try Files.list(folder)
     }
     guard let name = CNIChain.chosenFile(among: names) else {
-      throw HostFailure("the network is not ready: \(folder) has no .conflist, .conf or .json file")
+      throw HostFailure(
+        "the network is not ready: \(folder) has no .conflist, .conf or .json file; "
+          + "add a CNI network configuration to that directory")
     }
     let path = folder + "/" + name
     let bytes = try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
@@ -36,7 +38,7 @@ struct CNIPlugins {
         result = try NetworkResult(decoding: output)
       } catch {
         throw HostFailure(
-          "the CNI plugin \(plugin.type) did not return valid JSON for ADD")
+          "the CNI plugin \(plugin.type) did not return valid JSON for the ADD command")
       }
     }
     guard let result, !result.addresses.isEmpty else {

@@ -23,7 +23,8 @@ struct ContainerRoot {
     var lower = layers.reversed().filter { seen.insert($0).inserted }
     guard lower.count <= Self.layersMax else {
       throw HostFailure(
-        "the image has \(lower.count) layers; at most \(Self.layersMax) can be mounted")
+        "the image has \(lower.count) layers; at most \(Self.layersMax) can be mounted: "
+          + "rebuild the image with fewer layers")
     }
     if let users {
       lower = try trying(to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)")
@@ -103,13 +104,15 @@ struct ContainerRoot {
   /// Copies a directory with its owners, modes and attributes, without following symbolic links.
   private static func copy(_ source: String, to target: String) throws(HostFailure) {
     guard let program = Process.find("cp", path: ProgramRun.searchPath) else {
-      throw HostFailure("cp is not installed on the node: install the coreutils package")
+      throw HostFailure(
+        "the cp program is not installed on the node: install the coreutils package")
     }
     let run = try ProgramRun(
       ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
       patience: copyTimeout)
     guard run.hasSucceeded else {
-      throw HostFailure("cannot copy the image's volume: \(run.complaint)")
+      throw HostFailure(
+        "cannot copy files from the image to a volume that the image declares: \(run.complaint)")
     }
   }
 

@@ -50,7 +50,8 @@ public struct OCIRuntime: Sendable {
         hierarchy.mode != .v2 || hierarchy.unifiedControllers.contains(controller)
       else {
         throw HostFailure(
-          "containers require the \(controller) cgroup controller, which is missing")
+          "containers require the \(controller) cgroup controller, which is not enabled on this host"
+        )
       }
       _ = try trying(to: "write to the cgroups in \(mount)") { () throws(Errno) in
         try Files.open(mount + "/cgroup.procs", .write)

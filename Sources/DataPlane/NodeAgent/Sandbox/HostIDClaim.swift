@@ -18,7 +18,8 @@ struct HostIDClaim {
     let range = try trying(to: "allocate user IDs in \(claimsFolder)", claimAny)
     guard let range else {
       throw HostFailure(
-        "cannot apply hostUsers: false: all \(ranges.count) user ID ranges are in use")
+        "cannot create a user namespace for the pod (hostUsers: false): all \(ranges.count) "
+          + "user ID ranges are in use on this node; delete another pod that sets hostUsers: false")
     }
     return UInt32(range) << 16..<UInt32(range + 1) << 16
   }

@@ -82,14 +82,16 @@ extension PodDirectory {
   /// means that no container has started.
   func setAside(_ name: String, logger: Logger) {
     let (file, copy) = ("\(path)/\(name)", "\(path)/\(name).damaged")
-    logger.warn("replacing a damaged or missing state file", ["path": file])
+    logger.warn("a pod's state file is damaged or missing; recreating it", ["path": file])
     guard Files.exists(file) else { return }
     do throws(Errno) {
       try Files.removeTree(copy)
       if try Files.status(file).kind == .folder { return try Files.rename(file, to: copy) }
       try Files.makeHardLink(copy, to: file)
     } catch {
-      logger.warn("failed to save a copy of the damaged file", ["path": file, "error": error])
+      logger.warn(
+        "failed to back up a pod's damaged state file before replacing it",
+        ["path": file, "error": error])
     }
   }
 }

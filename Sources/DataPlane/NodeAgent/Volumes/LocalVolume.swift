@@ -168,8 +168,8 @@ struct LocalVolume {
       try image.mount()
       guard image.hasFailed else { return }
       throw HostFailure(
-        "the volume's file system has failed, and unsynced writes may be lost: containers "
-          + "that use the volume are killed so that it can be checked and remounted")
+        "the volume's file system has failed, and unsynced writes may be lost; the node agent "
+          + "kills the containers that use the volume, then checks and remounts the file system")
     } catch {
       try unmount()
       for pod in try node.pods() { try VolumeDirectories(pod).release(hostPath: data) }

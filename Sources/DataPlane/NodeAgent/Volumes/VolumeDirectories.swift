@@ -106,7 +106,9 @@ struct VolumeDirectories: Sendable {
         try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
       }
     } catch {
-      throw HostFailure("cannot stop pod \(pod.uid), whose volume has failed: \(error)")
+      throw HostFailure(
+        "the volume's file system has failed, and the containers that use it in the pod with "
+          + "UID \(pod.uid) cannot be stopped: \(error)")
     }
   }
 

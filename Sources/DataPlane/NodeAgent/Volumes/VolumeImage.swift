@@ -139,7 +139,8 @@ struct VolumeImage {
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
     throw HostFailure(
-      "not enough disk space to copy \(file): \((needed >> 20) + 1) MiB must be free")
+      "not enough disk space to copy \(file), which is required to expand the volume: "
+        + "\((needed >> 20) + 1) MiB must be free on the node")
   }
 
   func remove() throws(HostFailure) {

@@ -33,7 +33,8 @@ extension VolumeOwners {
     }
     if let users, highest >= users.count {
       throw HostFailure(
-        "with hostUsers: false, fsGroup and runAsUser must be below \(users.count), not \(highest)")
+        "fsGroup and runAsUser must be below \(users.count) when hostUsers is false, "
+          + "but the pod uses \(highest)")
     }
     let root = users?.firstHostID ?? 0
     self.root = root

@@ -58,7 +58,8 @@ public struct CNIChain: Equatable, Sendable {
       throw HostFailure("\(path) is not valid JSON: \(error)")
     }
     guard list["name"]?.string != nil else {
-      throw HostFailure("\(path) does not specify a network name")
+      throw HostFailure(
+        "the CNI configuration \(path) does not specify a network name: set \"name\"")
     }
     var offers = JSONObject()
     offers["ipRanges"] = .array(settings.families.map { [["subnet": .string("\($0.podRange)")]] })
@@ -74,7 +75,8 @@ public struct CNIChain: Equatable, Sendable {
     plugins = try entries.enumerated().map { index, entry throws(HostFailure) in
       guard var plugin = Plugin(entry) else {
         throw HostFailure(
-          "\(path): the type of plugin \(index + 1) must be a program name without a path")
+          "\(path): the \"type\" field of plugin \(index + 1) must be a program name without a path"
+        )
       }
       plugin.configuration["name"] = list["name"]
       plugin.configuration["cniVersion"] = Self.version(of: list)

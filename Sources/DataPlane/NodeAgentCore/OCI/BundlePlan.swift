@@ -47,7 +47,8 @@ public struct BundlePlan: Sendable {
     let user = try accounts.user(for: security, imageUser: container.image.user)
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
       throw HostFailure(
-        "with hostUsers: false, user and group IDs must be below \(count), not \(id)")
+        "user and group IDs must be below \(count) when hostUsers is false, "
+          + "but the container uses \(id)")
     }
     // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
     if security.seccomp == .localhost(SeccompProfile.buildsName),

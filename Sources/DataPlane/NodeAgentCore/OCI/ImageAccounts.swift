@@ -34,13 +34,17 @@ public struct ImageAccounts: Sendable {
     // A name is never looked for where it is a number: an image could else make "1000" root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }
     guard let id = number ?? entry?.id else {
-      throw HostFailure("the image's user \(parts[0]) is not in its /etc/passwd: set runAsUser")
+      throw HostFailure(
+        "the image runs as user \"\(parts[0])\", which is not in the image's /etc/passwd: "
+          + "set securityContext.runAsUser")
     }
     var group = security.group ?? entry?.group ?? 0
     if security.group == nil, parts.count > 1, !parts[1].isEmpty {
       guard let named = Self.number(parts[1]) ?? groups.first(where: { $0.name == parts[1] })?.id
       else {
-        throw HostFailure("the image's group \(parts[1]) is not in its /etc/group: set runAsGroup")
+        throw HostFailure(
+          "the image runs as group \"\(parts[1])\", which is not in the image's /etc/group: "
+            + "set securityContext.runAsGroup")
       }
       group = named
     }

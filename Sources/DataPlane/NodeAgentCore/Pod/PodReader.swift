@@ -53,7 +53,9 @@ extension PodReader {
   func word<Word: RawRepresentable<String>>() throws(PodError) -> Word? {
     guard let text = try text() else { return nil }
     if let word = Word(rawValue: text) { return word }
-    throw expected("a supported value; run `kubectl explain` on this field to list the values")
+    throw expected(
+      "a supported value, not \"\(text)\"; "
+        + "run `kubectl explain` on this field to list the values")
   }
 
   /// The names of the members that are not null.

@@ -92,7 +92,8 @@ public final class DNSServer {
     take(.upstreamsChanged(names))
     if names.isEmpty {
       return logger.warn(
-        "no upstream DNS server; external names will not resolve; set one with --forward")
+        "no upstream DNS server is configured, so external names will not resolve; "
+          + "specify a server with --forward")
     }
     logger.info(
       "forwarding queries for external names", ["upstreams": names.joined(separator: ",")])

@@ -60,7 +60,7 @@ struct HAProxy: Sendable {
     try send(.user1, to: former)
     try send(.kill, to: former.dropLast(Self.replacedMax))
     guard let pid = Int32(try Files.read(path("haproxy.pid")).text.prefix(while: \.isNumber)) else {
-      throw Failure("haproxy did not write its PID file")
+      throw Failure("haproxy started but did not write a process ID to \(path("haproxy.pid"))")
     }
     return pid
   }

@@ -116,11 +116,13 @@ extension SchedulerProfile {
           / 100,
         score: (try entry["score"].ifPresent?.integer(in: 0...10) ?? 0) * Score.max / 10)
       guard point.utilization > points.last?.utilization ?? -1 else {
-        throw entry.expected("a higher utilization than in the previous point")
+        throw entry.error("utilization must be higher than in the previous entry of this list")
       }
       points.append(point)
     }
-    guard !points.isEmpty else { throw field.expected("at least one point") }
+    guard !points.isEmpty else {
+      throw field.error("at least one entry with a utilization and a score is required")
+    }
     return points
   }
 

@@ -110,7 +110,8 @@ final class RuncCall {
       }
       return .success(launch)
     } catch {
-      return .failure(HostFailure("cannot monitor the process that runc \(verb) started: \(error)"))
+      return .failure(
+        HostFailure("cannot monitor the container process after 'runc \(verb)': \(error)"))
     }
   }
 

@@ -32,7 +32,9 @@ final class RuncDriver: ContainerDriver {
   func create(
     _ wiring: Wiring, in pod: PodSetting, then completion: @escaping Completion
   ) throws(HostFailure) {
-    guard let sandbox = pod.orders.sandbox else { throw HostFailure("the pod has no sandbox") }
+    guard let sandbox = pod.orders.sandbox else {
+      throw HostFailure("cannot create the container because the pod sandbox has not been created")
+    }
     guard Signal(stopSignal: oci.stopSignal) != nil else {
       throw HostFailure(
         "unknown stop signal \"\(oci.stopSignal)\": use a signal name such as SIGTERM")
