@@ -21,7 +21,9 @@ import Testing
     let missing = spec["a"]["b"]
     #expect(try missing.ifPresent?.string() == nil)
     #expect(try missing.strings().isEmpty)
-    #expect(message(missing.string) == "spec.a.b: expected a string")
+    let prefix = "spec.a.b: this field is required; specify"
+    #expect(message(missing.string) == "\(prefix) a string")
+    #expect(message { try missing.choice(of: ["x", "y"]) } == "\(prefix) one of x, y")
   }
 
   @Test func `names the path of an invalid value`() throws {

@@ -14,6 +14,10 @@ public struct JSONFieldError: JSONReaderError, Hashable, CustomStringConvertible
     self.init(path: path, reason: "expected \(expected)")
   }
 
+  public init(missing path: String, expected: String) {
+    self.init(path: path, reason: "this field is required; specify \(expected)")
+  }
+
   public var description: String { path.isEmpty ? reason : "\(path): \(reason)" }
 }
 
@@ -34,6 +38,7 @@ extension JSONField {
   public func choice(of choices: [String]) throws(Failure) -> String {
     let given = try ifPresent?.string() ?? ""
     if choices.contains(given) { return given }
+    guard isPresent else { throw expected("one of " + choices.joined(separator: ", ")) }
     throw error("\"\(given)\" is not supported; \(Self.hint(for: given, among: choices))")
   }
 

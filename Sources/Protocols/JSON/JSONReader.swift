@@ -2,6 +2,14 @@
 public protocol JSONReaderError: Error {
   /// Creates the error for a value that is not the expected one, such as "a list".
   init(path: String, expected: String)
+
+  /// Creates the error for a required member that is missing or null.
+  init(missing path: String, expected: String)
+}
+
+extension JSONReaderError {
+  /// By default, a missing member has the same error as an invalid value.
+  public init(missing path: String, expected: String) { self.init(path: path, expected: expected) }
 }
 
 /// A typed view of a value in a document, whose errors name the value's path.
@@ -55,10 +63,11 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   // MARK: - Typed access
 
-  /// Returns the error for a value that does not match the description.
+  /// Returns the error for a value that is missing or does not match the description.
   @inline(never)
   public func expected(_ description: String) -> Failure {
-    Failure(path: path, expected: description)
+    if memberName != nil, !isPresent { return Failure(missing: path, expected: description) }
+    return Failure(path: path, expected: description)
   }
 
   /// Converts the value, and throws `expected(description)` if the conversion returns nil.
