@@ -56,7 +56,8 @@ public struct CollectionFollower: Sendable {
     if !isWatching {
       let list = try JSONValue(answer: unread.take(), status: status)
       guard let items = list["items"], let listed = Self.version(of: list) else {
-        throw APIFailure("\(path) is not a collection that can be watched", status: 400)
+        throw APIFailure(
+          "cannot watch \(path): the API server's response is not a list of objects", status: 400)
       }
       version = listed
       changes.append(.listed(items.array ?? []))

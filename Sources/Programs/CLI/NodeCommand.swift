@@ -58,7 +58,7 @@ extension Command {
   private static func nodeFlags(_ verb: String) -> FlagSet {
     var flags = FlagSet(command: "keelson node \(verb)")
     flags.declare(
-      "dir", .text, help: "node directory, the same as the node agent's --dir (required)")
+      "dir", .text, help: "data directory of the node agent, as set by its --dir flag (required)")
     return flags
   }
 
@@ -94,7 +94,7 @@ extension FlagValues {
     let folder = NodeDirectory(text("dir"))
     guard isGiven("dir"), folder.isUsed else {
       let example = ClusterDirectory.defaultPath + "/nodes/n1"
-      throw BadFlag("--dir: expected the directory of a node agent, such as \(example)")
+      throw BadFlag("--dir must be set to the data directory of a node agent, such as \(example)")
     }
     return ShutdownFiles(folder)
   }
@@ -102,7 +102,7 @@ extension FlagValues {
   fileprivate func graceSeconds(_ name: String) throws(BadFlag) -> Int {
     let seconds = Int(duration(name).components.seconds)
     guard (0...DisruptionTerms.graceSecondsLimit).contains(seconds) else {
-      throw BadFlag("--\(name): 0s to 24h")
+      throw BadFlag("--\(name): expected a duration from 0s to 24h")
     }
     return seconds
   }

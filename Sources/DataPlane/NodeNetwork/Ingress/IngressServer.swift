@@ -80,7 +80,7 @@ public final class IngressServer {
   }
 
   private func noteEnd() {
-    logger.warn("haproxy exited; restarting it")
+    logger.warn("haproxy, which serves Ingress traffic, exited; restarting it")
     driver.forgetProcess()
     host.take(.ended)
   }

@@ -52,7 +52,7 @@ final class AnnouncerShell {
       host.take(.links(try HostLinks.read()))
     } catch {
       // A device may go while it is read. That is no reason to let go of any address.
-      logger.warn("failed to list the host's network interfaces", ["error": error])
+      logger.warn("failed to list the host's network interfaces; retrying", ["error": error])
       readLinksLater()
     }
   }
@@ -63,7 +63,9 @@ final class AnnouncerShell {
 
   /// A node that reports no links is passed over, so that others get its addresses.
   private func withdraw(after error: Errno) {
-    logger.error("failed to open the sockets for announcing load balancer IPs", ["error": error])
+    logger.error(
+      "this node cannot announce load balancer IPs because a socket failed to open; retrying",
+      ["error": error])
     host.take(.links([]))
     readLinksLater()
   }

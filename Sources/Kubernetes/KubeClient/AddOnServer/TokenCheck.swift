@@ -43,7 +43,8 @@ final class TokenCheck {
     if let user = users[claim] { return act(.success(user)) }
     if waiting[claim] == nil {
       guard waiting.count < Self.openReviewsMax else {
-        return act(.failure(APIFailure("too many token reviews are in progress; try again")))
+        let reason = "too many other tokens are being verified; try again"
+        return act(.failure(APIFailure("cannot verify the token: \(reason)")))
       }
       let check = LoopBound(self, on: loop)
       Task(executorPreference: loop) { [client] in

@@ -25,8 +25,8 @@ public enum TableFile {
       }
       guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
         throw mistake(
-          "expected a Service, Node or EndpointSlice with a name; "
-            + "an EndpointSlice also needs the label "
+          "the object must be a Service, Node or EndpointSlice, and must have a name; "
+            + "an EndpointSlice must also have the label "
             + EndpointsRecord.serviceLabel)
       }
       if let problem = problem(of: json, readAs: record) { throw mistake(problem) }

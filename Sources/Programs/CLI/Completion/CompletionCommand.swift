@@ -11,7 +11,7 @@ extension Command {
     runCommand(flags, arguments) { values in
       guard values.operands.count == 1, let script = CompletionScript(rawValue: values.operands[0])
       else {
-        complain("expected one shell: bash, zsh or fish")
+        complain("specify one shell: bash, zsh or fish")
         return 2
       }
       say(script.text)

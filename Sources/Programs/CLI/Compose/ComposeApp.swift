@@ -18,8 +18,8 @@ extension Command {
       case "timeout": arguments += ["--wait-timeout", "\(values.duration(name).milliseconds)ms"]
       default:
         complain(
-          "--\(name) cannot be used with a Compose file; "
-            + "set it in \(file), or select a Dockerfile with --file")
+          "--\(name) cannot be used because the directory has a Compose file; "
+            + "configure this setting in \(file), or use --file to build from a Dockerfile instead")
         return 2
       }
     }

@@ -45,7 +45,8 @@ extension Command {
     flags.declare("volume-size", .text, default: "10Gi", help: "size of each new volume")
     flags.declare(
       "wait-timeout", .text, default: "10m",
-      help: "timeout for each step of starting the services, such as 90 (seconds) or 5m")
+      help: "how long to wait for each image build and for each service to start, "
+        + "such as 90s or 5m")
   } run: {
     try await $0.up()
   }

@@ -42,7 +42,8 @@ extension ComposeRun {
         let count = UInt16(text)
       else {
         throw BadFlag(
-          "--scale: expected SERVICE=COUNT for a service in the project, not \(name)=\(text)")
+          "invalid --scale value \(name)=\(text): use SERVICE=COUNT, where SERVICE is a service "
+            + "in the Compose file and COUNT is the number of replicas")
       }
       project.services[index].replicas = Int(count)
     }
@@ -69,7 +70,8 @@ extension ComposeRun {
     }
     guard let name else { return project.services.filter { !project.awaitsCompletion(of: $0) } }
     guard let service = project.service(named: name), service.replicas > 0 else {
-      throw BadFlag("--exit-code-from: \(name) is not one of the services to start")
+      throw BadFlag(
+        "--exit-code-from must name a service that this command starts, not \"\(name)\"")
     }
     return [service]
   }
@@ -83,7 +85,8 @@ extension ComposeRun {
   private func timeout() throws(BadFlag) -> Duration {
     let text = values.text("wait-timeout")
     guard let limit = Duration(goText: text) ?? Duration(goText: text + "s"), limit > .zero else {
-      throw BadFlag("--wait-timeout: expected seconds, or a duration such as 5m")
+      throw BadFlag(
+        "--wait-timeout: expected a positive number of seconds, or a duration such as 5m")
     }
     return limit
   }

@@ -46,6 +46,6 @@ private func printLink(from client: APIClient) async throws {
   complain("If the browser shows a certificate warning, see: keelson help dashboard")
   if SocketHost(server.host)?.isLoopback == true, let port = server.effectivePort {
     let tunnel = "ssh -N -L \(port):\(server.authority) \(try Machine.hostName())"
-    complain("On another machine, first run: \(tunnel)")
+    complain("To open the link on another machine, first run this command there: \(tunnel)")
   }
 }

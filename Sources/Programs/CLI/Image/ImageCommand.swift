@@ -37,7 +37,9 @@ extension Command {
   ) {
     var flags = ImageVerb.flags("build", operands: "NAME --from-host PROGRAM...")
     flags.declare(
-      "from-host", .boolean, help: "copy each PROGRAM from this host into the image (required)")
+      "from-host", .boolean,
+      help:
+        "build the image from the executables on this host that you list as arguments (required)")
     return flags
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in

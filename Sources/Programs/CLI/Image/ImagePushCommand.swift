@@ -15,7 +15,8 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       let names = try values.operands.map(ImageReference.init)
       guard names.count <= 2, let source = names.first, let wanted = names.last else {
-        throw BadFlag("specify a local image, optionally followed by its name in the registry")
+        throw BadFlag(
+          "specify the local image to push and, optionally, the name to give it in the registry")
       }
       let target = try ClusterRegistry.name(for: wanted)
       let images = ImageDirectory(folder.images)

@@ -24,7 +24,7 @@ struct AgentAccess: Sendable {
   static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "kubelet-certificate-authority", .text,
-      help: "path to the CA certificate of the node agents (default: this cluster's CA)")
+      help: "path to the CA certificate for verifying node agents (default: this cluster's CA)")
     flags.declare(
       "kubelet-client-certificate", .text,
       help: "path to the client certificate for requests to node agents")
@@ -67,8 +67,8 @@ struct AgentAccess: Sendable {
 
   private func failure(of probe: NetworkProbe, _ reason: String) -> ObjectFailure {
     ObjectFailure(
-      "error: cannot query the node agent on \(probe.node): \(reason)\nSee 'keelson why "
-        + "node/\(probe.node)'."
+      "error: cannot query the node agent on \(probe.node): \(reason)\n"
+        + "To diagnose the node, run 'keelson why node/\(probe.node)'."
     )
   }
 

@@ -19,8 +19,8 @@ struct AdmissionAccess: AdmissionClient {
   static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "master", .repeated,
-      help: "API server address, as HOST:PORT; used only for changes that require an "
-        + "admission webhook or policy (default: this cluster's API servers)")
+      help: "API server address, as HOST:PORT; used only if an admission webhook or policy "
+        + "must check the change (default: this cluster's API servers)")
     flags.declare("api-cacert", .text, help: "CA certificate file for verifying the API servers")
     flags.declare(
       "api-cert", .text,
@@ -32,8 +32,9 @@ struct AdmissionAccess: AdmissionClient {
   func ask(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome {
     guard let api = try values.apiAccess(servers: "master") ?? ownServers() else {
       throw ObjectFailure(
-        "error: this write needs an API server to run an admission webhook or policy.\n"
-          + "Specify one with --master, --api-cacert, --api-cert and --api-key, or use kubectl.")
+        "error: an admission webhook or policy must check this change, "
+          + "which requires an API server.\n"
+          + "Set --master, --api-cacert, --api-cert and --api-key, or use kubectl.")
     }
     return await withCheckedContinuation { continuation in
       loop.submit { [loop] in

@@ -22,7 +22,8 @@ extension Command {
       help: "with --server-side: overwrite fields owned by other field managers")
     flags.declare(
       "field-manager", .text,
-      help: "name of the field manager (default: the name that kubectl apply uses)")
+      help: "manager name to record in managedFields "
+        + "(default: kubectl-client-side-apply, or kubectl with --server-side)")
     flags.declare(
       "wait", .boolean, help: "wait until the objects are ready, and print their progress")
     flags.declare(

@@ -20,7 +20,8 @@ extension Command {
       "selector", letter: "l", .text, help: "label selector, such as app=web,tier!=cache")
     flags.declare(
       "grace-period", .integer, default: "-1",
-      help: "seconds from SIGTERM to SIGKILL; -1 uses the pod's setting, and 0 requires --force")
+      help: "seconds that a pod has to stop before it is killed; -1 uses the pod's own grace "
+        + "period, and 0 is treated as 1 unless --force is set")
     flags.declare(
       "force", .boolean, help: "remove pods immediately, without waiting for them to stop")
     flags.declare("now", .boolean, help: "same as --grace-period=1")
@@ -28,7 +29,9 @@ extension Command {
       "cascade", .text, default: "background",
       help: "how to delete dependent objects: background, foreground or orphan")
     flags.declare("wait", .boolean, default: "true", help: "wait until the objects are deleted")
-    flags.declare("timeout", .duration, help: "how long to wait for the deletion; 0 means no limit")
+    flags.declare(
+      "timeout", .duration,
+      help: "how long to wait for the deletion, such as 30s (default: no limit)")
     flags.declare("ignore-not-found", .boolean, help: "do not fail if an object does not exist")
     return flags
   } run: { flags, arguments in

@@ -59,9 +59,9 @@ enum ObjectCommand {
       let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
       complain("Error from server\(reason): \(rejection.message)")
     } catch let error as StoreError where error.isRefusal {
-      complain("error: the store rejected the request: \(error)")
+      complain("error: the cluster's data store rejected the request: \(error)")
     } catch let error as StoreError {
-      complain("error: the store is not responding: \(error)")
+      complain("error: the cluster's data store is not responding: \(error)")
       complain("Check that the cluster is running with 'keelson status', or pass --endpoints.")
     } catch {
       complain("error: \(error)")

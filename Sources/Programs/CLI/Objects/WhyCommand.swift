@@ -17,9 +17,11 @@ extension Command {
     var flags = ObjectCommand.flags("why", operands: "(NAME | KIND/NAME... | KIND NAME...)")
     flags.declare(
       "all", .boolean,
-      help: "also show why the scheduler rejects each node or, if the pod fits, each node's score")
+      help: "for a pod, also show the scheduler's result for each node: a score or a reason "
+        + "for rejection")
     flags.declare(
-      "scheduler-config", .text, help: "scheduler configuration file (default: this cluster's)")
+      "scheduler-config", .text,
+      help: "scheduler configuration file (default: the file that this cluster uses)")
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, access, _ in
@@ -47,7 +49,8 @@ private struct WhyRun {
         complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         if key.kind == .pod {
           complain(
-            "If it was deleted in the last day, run: keelson gone \(key.name) -n \(key.namespace)")
+            "If the pod was deleted in the last 24 hours, view its logs and exit codes with: "
+              + "keelson gone \(key.name) -n \(key.namespace)")
         }
         code = 1
         continue
@@ -66,8 +69,10 @@ private struct WhyRun {
     func key(_ kind: Kind, _ name: String) -> ObjectKey {
       ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: name)
     }
-    let usage = "specify an object, as in 'keelson why pod/web' or 'keelson why deploy/web'"
-    guard let first = values.operands.first else { throw ObjectFailure("error: " + usage) }
+    let examples = "as in 'keelson why pod/web' or 'keelson why deploy/web'"
+    guard let first = values.operands.first else {
+      throw ObjectFailure("error: specify an object, \(examples)")
+    }
     guard values.operands.count == 1, !first.contains(byte: "/") else {
       return try await access.argument(values.operands).objects.map { key($0.kind, $0.name) }
     }
@@ -77,7 +82,7 @@ private struct WhyRun {
     guard found.isEmpty else { return found }
     throw ObjectFailure(
       "error: no workload, pod, Service, Ingress, PVC or node is named \"\(first)\" in namespace "
-        + "\(namespace); use -n for another namespace, or \(usage)")
+        + "\(namespace); use -n for another namespace, or specify the kind, \(examples)")
   }
 
   private func scheduling() throws -> SchedulerConfiguration {
