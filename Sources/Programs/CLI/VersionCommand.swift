@@ -14,7 +14,8 @@ extension Command {
     flags.declare("short", .boolean, help: "print only the name and version of this binary")
     flags.declare(
       "store-format", .boolean,
-      help: "print only the newest store data format that this binary supports")
+      help: "print only the highest version of the store's on-disk format that this binary supports"
+    )
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
@@ -28,7 +29,9 @@ extension Command {
       if !buildCommit.isEmpty { complain("commit \(buildCommit)") }
       if values.boolean("client") { return 0 }
       if values.isGiven("dir"), !Files.exists(clusterPath(values)) {
-        complain("Warning: \(clusterPath(values)) does not exist; check --dir and KEELSON_DIR")
+        complain(
+          "Warning: the cluster directory \(clusterPath(values)) does not exist; "
+            + "check --dir and KEELSON_DIR")
       }
       printComponents(in: clusterPath(values))
       return 0
@@ -46,7 +49,8 @@ extension Command {
           + TextTable.indented.text([["COMPONENT", "VERSION", "COMMIT"]] + rows).dropLast())
     } catch {
       complain(
-        "Warning: cannot list the components in \(path): \((error as? CommandError)?.message ?? "\(error)")"
+        "Warning: cannot list the running components of the cluster in \(path): "
+          + ((error as? CommandError)?.message ?? "\(error)")
       )
     }
   }

@@ -23,8 +23,8 @@ public struct SimulationCommand: Sendable {
     flags.declare("first", .integer, default: "1", help: "random seed of the first run")
     flags.declare(
       "scenario", .text, default: "all",
-      help: "scenario to run: store, members (member replacement), access (users and locks), "
-        + "control-plane (reconcilers and nodes), workloads (one controller per seed), "
+      help: "area to test: store, members (replacing store members), access (store users and "
+        + "locks), control-plane (controllers and nodes), workloads (workload controllers), "
         + "pod-life (node agent crashes), or all")
     flags.declare("story", .text, help: "run only this test of the workloads scenario: \(stories)")
     flags.declare(
@@ -35,8 +35,8 @@ public struct SimulationCommand: Sendable {
       help: "print every store revision and simulator log message")
     flags.declare(
       "planted", .text,
-      help: "inject deliberate bugs to verify that the simulation detects them (debug builds); "
-        + "specify one bug by name, or a group of bugs: store, control-plane or all")
+      help: "enable deliberate bugs to check that the simulation detects them (debug builds only); "
+        + "the value is a bug name, or one of the groups store, control-plane and all")
     return flags
   }
 

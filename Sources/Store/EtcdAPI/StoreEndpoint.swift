@@ -50,7 +50,7 @@ public struct StoreEndpoint: Hashable, Sendable {
       isSecure = false
       rest = rest.dropFirst(7)
     } else if rest.contains("://") {
-      throw bad("has a scheme other than http, https, unix and unixs")
+      throw bad("has an unsupported URL scheme; use http, https, unix or unixs")
     } else {
       isSecure = nil
     }
@@ -60,7 +60,7 @@ public struct StoreEndpoint: Hashable, Sendable {
     if host.hasPrefix("[") && host.hasSuffix("]") {
       host = host.dropFirst().dropLast()
     } else if host.contains(":") {
-      throw bad("needs brackets around its IPv6 address")
+      throw bad("needs brackets around its IPv6 address, as in [::1]:2379")
     }
     guard !host.isEmpty else { throw bad("has no host") }
     guard !host.contains(where: { $0 == "/" || $0 == "@" || $0 == "?" || $0 == " " }) else {

@@ -23,12 +23,12 @@ package enum ReconcileCommand {
     var flags = FlagSet(storeClient: command, operands: operands)
     flags.declare(
       "desired", .text,
-      help: "key prefix to watch; the program receives the value of each key on "
+      help: "prefix of the input keys to watch; the program receives the value of each key on "
         + "standard input")
     flags.declare(
       "actual", .text,
-      help: "key prefix under which the program's output is stored; an output key is deleted "
-        + "if the matching key under --desired does not exist")
+      help: "prefix of the output keys, which store the program's output for each input key "
+        + "(--desired); output keys without a matching input key are deleted")
     flags.declare(
       "concurrency", .integer, default: "\(defaults.concurrency)",
       help: "maximum number of keys to reconcile concurrently")

@@ -14,7 +14,9 @@ extension StoreCommand {
       try await client.certificateRoles()
     }
     if response.document.isEmpty {
-      session.console.writeError("no certificate roles: any client may read and write any key\n")
+      session.console.writeError(
+        "no certificate roles (permissions of client certificates) are defined, so client "
+          + "certificates do not restrict access to any key\n")
     }
     switch session.printer.style.format {
     case .simple where response.document.isEmpty: return
@@ -35,7 +37,7 @@ extension StoreCommand {
 
   private static let rolesApply = StoreCommand(
     "certificate-roles", "apply", operands: "<file, or - for standard input>",
-    summary: "Replace all certificate roles from a JSON file (administrator only)."
+    summary: "Replace client certificate permissions from a JSON file (admin only)."
   ) { (values, session) async throws(CommandFailure) in
     guard values.operands.count == 1, let path = values.operands.first else {
       throw CommandFailure(.badArguments, "certificate-roles apply command needs a file")

@@ -11,7 +11,9 @@ public struct ClientConfiguration: Hashable, Sendable {
 
   /// Flags that every command of the store's client takes.
   public static func declareFlags(_ flags: inout FlagSet) {
-    flags.declare("endpoints", .text, help: "comma-separated client addresses of the store members")
+    flags.declare(
+      "endpoints", .text,
+      help: "comma-separated client addresses of the store members, as HOST:PORT or URLs")
     flags.declare(
       "cacert", .text, help: "CA certificate file for verifying the store's server certificates")
     flags.declare(

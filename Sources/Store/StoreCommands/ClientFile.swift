@@ -27,7 +27,9 @@ public struct ClientFile: Hashable, Sendable {
       throw failure("\"endpoints\" must list at least one endpoint")
     }
     endpoints = list.compactMap(\.string)
-    guard endpoints.count == list.count else { throw failure("endpoints must be strings") }
+    guard endpoints.count == list.count else {
+      throw failure("\"endpoints\" must be a list of strings")
+    }
     let directory = path.split(atLast: "/").map { "\($0.before)/" } ?? ""
     func file(_ name: String, in object: JSONValue) throws(CommandFailure) -> String? {
       guard let member = object[name], !member.isNull else { return nil }

@@ -79,8 +79,8 @@ extension StoreCommand {
     let hashes = answers.map(\.response)
     for revision in HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision) {
       session.complain(
-        "Warning: the hashes at revision \(revision) differ, so a member may be corrupt. "
-          + "See 'keelson help corruption'.")
+        "Warning: the store members have different data hashes at revision \(revision), "
+          + "so the data of a member may be corrupt. See 'keelson help corruption'.")
     }
     if let (_, error) = failures.last { throw CommandFailure(error) }
   }

@@ -9,7 +9,7 @@ extension Command {
     name: "app")
 
   private static let appNew = Command(
-    "new", summary: "Build and deploy a new or changed application, and expose it.",
+    "new", summary: "Build an image from a directory, deploy it and expose it.",
     operands: .files
   ) {
     var flags = FlagSet(command: "keelson app new", operands: "DIR")
@@ -19,13 +19,16 @@ extension Command {
       "namespace", letter: "n", .text,
       help: "namespace to deploy to (default: from the kubeconfig context)")
     flags.declare(
-      "file", letter: "f", .text, help: "path of the Dockerfile, relative to the source directory")
+      "file", letter: "f", .text,
+      help: "path of the Dockerfile, relative to the source directory "
+        + "(default: Dockerfile, or else Containerfile)")
     flags.declare("target", .text, help: "Dockerfile stage to build (default: the last stage)")
     flags.declare("build-arg", .repeated, help: "value of a Dockerfile ARG, as NAME=VALUE")
     flags.declare(
       "env", letter: "e", .repeated, help: "environment variable for the container, as NAME=VALUE")
     flags.declare(
-      "port", .text, help: "port that the application listens on (default: from EXPOSE)")
+      "port", .text,
+      help: "port that the application listens on (default: from EXPOSE in the Dockerfile)")
     flags.declare(
       "host", .text,
       help: "expose the application with an Ingress for this host name (default: use a NodePort)")
@@ -40,7 +43,7 @@ extension Command {
       return onLoop { loop in
         let folder = try values.optionalOperand()
         guard !folder.isEmpty else {
-          throw BadFlag("specify a directory, for example: keelson app new .")
+          throw BadFlag("specify the application's source directory, as in 'keelson app new ./web'")
         }
         try await DockerfileApp(folder: folder, values: values, loop: loop).launch()
         return 0

@@ -30,7 +30,9 @@ struct DockerfileApp {
     let folderName = try resolvedFolder(folder).split(byte: "/").suffix(1).joined()
     let name = values.givenText("name") ?? Application.name(from: folderName)
     guard !name.isEmpty, name == Application.name(from: name) else {
-      throw BadFlag("--name: expected up to 63 lowercase letters, digits and dashes, such as web-2")
+      throw BadFlag(
+        "invalid application name \"\(name)\": use --name with up to 63 lowercase letters, "
+          + "digits and dashes, such as web-2")
     }
     self.folder = folder
     self.values = values
@@ -55,8 +57,8 @@ struct DockerfileApp {
     try await checkObjects()
     if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
       complain(
-        "warning: the data in a VOLUME of \(recipe.dockerfile) is lost at every restart: "
-          + "to keep it, add a compose.yaml with `build: .`")
+        "warning: \(recipe.dockerfile) declares a VOLUME, but its data is lost at every restart; "
+          + "for persistent storage, add a compose.yaml file with a service that has `build: .`")
     }
     try await values.enableBuilds(for: client, loop: loop)
     let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {
@@ -134,7 +136,7 @@ struct DockerfileApp {
       throw CommandError("\(deployment) is not ready", advice: deployment.whyCommand)
     }
     throw CommandError(
-      "the rollout did not finish within --timeout and is still in progress",
+      "timed out waiting for the rollout (--timeout); it is still in progress",
       advice:
         "follow it with: keelson rollout status \(application.name) -n \(application.namespace)")
   }

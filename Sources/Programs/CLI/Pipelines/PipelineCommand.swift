@@ -43,7 +43,7 @@ extension Command {
   }
 
   private static let pipelineApprove = Command(
-    "approve", summary: "Approve a release that is waiting to be deployed."
+    "approve", summary: "Approve a release (pipeline run) that is waiting to be deployed."
   ) {
     var flags = releaseFlags("approve")
     flags.declare("no-wait", .boolean, help: "exit without waiting for the release to be deployed")
@@ -72,7 +72,7 @@ extension Command {
       runAddOnProcess("pipelines", values) { client, loop, logger in
         try Machine.raiseOpenFilesLimit()
         guard let address = SocketAddress(flag: values.text("listen")) else {
-          throw BadFlag("--listen: expected an address and a port, such as 192.0.2.10:5443")
+          throw BadFlag("--listen: expected an IP address and a port, such as 192.0.2.10:5443")
         }
         let gateway = try RegistryGateway(
           certificates: values.text("cert-dir"), secret: AddOn.registrySecret, client: client,

@@ -33,7 +33,7 @@ struct Releases {
     if let release = try await named(name).last { return release }
     let problem = found?.first?.at("status", "message").string
     throw CommandError(
-      "pipeline \(name) has no release yet",
+      "pipeline \(name) has no releases (pipeline runs) yet",
       advice: problem ?? "start one with: keelson pipeline run \(name)")
   }
 
@@ -50,7 +50,8 @@ struct Releases {
       }
     }
     throw CommandError(
-      "cannot create the release: its name is already in use",
+      "cannot start pipeline \(name): the name generated for the new release (pipeline run) "
+        + "is already in use",
       advice: "list existing releases with: kubectl get releases")
   }
 

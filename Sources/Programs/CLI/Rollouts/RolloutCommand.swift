@@ -52,7 +52,7 @@ extension Command {
   }
 
   private static let rolloutUndo = Command(
-    "undo", summary: "Roll back to the previous version, skipping the rollout steps."
+    "undo", summary: "Roll back to the previous version without canary steps or pauses."
   ) {
     rolloutFlags("undo")
   } run: { flags, arguments in

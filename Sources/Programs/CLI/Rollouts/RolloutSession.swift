@@ -46,7 +46,8 @@ struct RolloutSession {
     }
     if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
       throw CommandError(
-        "\(namespace)/\(name) is neither a Rollout nor a Deployment with a strategy annotation",
+        "\(namespace)/\(name) is neither a Rollout nor a Deployment with the annotation "
+          + SteeringOrder.strategyAnnotation,
         advice: "list rollouts with 'kubectl get rollouts -A', or see 'keelson help canaries'")
     }
   }
@@ -64,7 +65,8 @@ struct RolloutSession {
       }
       guard let ended else {
         throw CommandError(
-          "the rollout did not finish within --timeout", advice: "the rollout is still in progress")
+          "timed out waiting for the rollout (--timeout); it is still in progress",
+          advice: "to continue waiting, run this command again")
       }
       if ended.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
     }

@@ -3,7 +3,7 @@ import KeelsonReconciler
 
 extension Command {
   static let reconcile = Command(
-    "reconcile", summary: "Watch keys, run a program on changes, and write its output to keys.",
+    "reconcile", summary: "Run a program whenever a store key changes, and save its output.",
     operands: .files, flags: { ReconcileCommand.programFlags },
     run: { _, arguments in ReconcileCommand.runProgram(arguments) })
 }

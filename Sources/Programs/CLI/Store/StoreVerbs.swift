@@ -47,7 +47,7 @@ enum StoreVerbs {
     case "auth": "Enable, disable and inspect authentication."
     case "user": "Manage users and their passwords."
     case "role": "Manage roles and their permissions."
-    case "check": "Measure throughput, latency and memory use."
+    case "check": "Measure the store's throughput, latency and memory use."
     case "downgrade": "Validate, start or cancel an etcd cluster downgrade."
     case "member": "List, add, replace and remove store members."
     case "snapshot": "Save, inspect and restore snapshots (backups) of the store."

@@ -13,7 +13,7 @@ extension Command {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       let path = values.operands.first ?? values.text("data-dir")
       guard values.operands.count <= 1, !path.isEmpty else {
-        complain("Error: expected one data directory, as an argument or in --data-dir")
+        complain("Error: specify one data directory to verify, as an argument or with --data-dir")
         return 2
       }
       let result = Verification(path, values)

@@ -77,15 +77,17 @@ enum SwarmFlags {
   static func wait(_ flags: inout FlagSet, detaches: Bool = false) {
     flags.declare(
       "detach", letter: "d", .boolean, default: "\(detaches)",
-      help: "exit immediately instead of waiting for the tasks")
+      help: "exit immediately instead of waiting for the service tasks to start or stop")
     flags.declare("quiet", letter: "q", .boolean, help: "suppress progress output")
     flags.declare(
-      "timeout", .duration, default: "30m", help: "maximum time to wait for each service")
+      "timeout", .duration, default: "30m",
+      help: "maximum time to wait for the tasks of each service to start or stop")
   }
 
   static func registry(_ flags: inout FlagSet) {
     flags.declare(
       "with-registry-auth", .boolean,
-      help: "ignored; nodes read registry credentials from registries.yaml")
+      help: "ignored (accepted for Docker compatibility); to configure registry credentials, "
+        + "see 'keelson help images'")
   }
 }

@@ -38,7 +38,8 @@ extension Command {
     }
     guard let time = ["", "Z", "T00:00:00Z"].compactMap({ WallTime(rfc3339: text + $0) }).first
     else {
-      throw BadFlag("--since: expected a time such as 2026-01-02T13:23:37Z, or a duration")
+      throw BadFlag(
+        "--since: expected a time such as 2026-01-02T13:23:37Z, or a duration such as 42m")
     }
     return time
   }

@@ -20,7 +20,8 @@ extension Command {
       "prune", .boolean, help: "remove services that are not defined in the Compose file")
     flags.declare(
       "resolve-image", .text, default: "always",
-      help: "whether to pull a `latest` image that the node already has: \"always\" or \"never\"")
+      help: "when to pull an image tagged `latest` again if it is already on the node: "
+        + "\"always\" or \"never\"")
     SwarmFlags.wait(&flags, detaches: true)
     SwarmFlags.registry(&flags)
   } run: { call in

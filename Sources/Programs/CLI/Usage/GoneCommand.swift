@@ -28,7 +28,7 @@ extension Command {
     let query = try GoneQuery(values, namespace: values.reportedNamespace(of: client))
     guard let answer = try await client.get(query.apiTarget), let list = GoneList(answer) else {
       throw CommandError(
-        "this API server does not serve the history of deleted pods",
+        "cannot list deleted pods: this version of the API server does not support 'keelson gone'",
         advice: "upgrade the cluster; see `keelson help upgrades`")
     }
     let place = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"

@@ -17,7 +17,9 @@ extension FlagSet {
     }
     flags.declare(
       "selector", letter: "l", .text, help: "label selector to filter by, such as app=web")
-    flags.declare("output", letter: "o", .text, help: "output format: json (default: text)")
+    flags.declare(
+      "output", letter: "o", .text,
+      help: "output format; the only accepted value is json (default: human-readable text)")
     flags.declareAPIAccess()
     return flags
   }

@@ -26,7 +26,10 @@ extension Command {
     summary: "Show the resource capacity, requests and usage of each node."
   ) {
     var flags = FlagSet.ofReport("top nodes", operands: "[NAME]", isNamespaced: false)
-    flags.declare("sort-by", .text, help: "sort by \(nodeOrders)")
+    flags.declare(
+      "sort-by", .text,
+      help: "column to sort by: \(nodeOrders), such as memory.free; a resource name alone "
+        + "sorts by usage")
     return flags
   } run: { flags, arguments in
     runTop(flags, arguments) { values, survey in
@@ -41,7 +44,10 @@ extension Command {
     summary: "Show the resource usage, requests and limits of each pod."
   ) {
     var flags = FlagSet.ofReport("top pods", operands: "[NAME]", isNamespaced: true)
-    flags.declare("sort-by", .text, help: "sort by \(podOrders)")
+    flags.declare(
+      "sort-by", .text,
+      help: "column to sort by: \(podOrders), such as cpu.limit; a resource name alone "
+        + "sorts by usage")
     return flags
   } run: { flags, arguments in
     runTop(flags, arguments) { values, survey in

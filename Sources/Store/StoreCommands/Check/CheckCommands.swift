@@ -39,7 +39,7 @@ extension StoreCommand {
 
   private static let checkDataScale = StoreCommand(
     "check", "datascale",
-    summary: "Write test keys and report the memory growth of the first endpoint.",
+    summary: "Write test keys and report how much memory the store uses for them.",
     flags: { declareCheck(&$0, prefix: "/etcdctl-check-datascale/") }
   ) { (values, session) async throws(CommandFailure) in
     let size = try loadIndex(values)
