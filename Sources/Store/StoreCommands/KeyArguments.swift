@@ -19,7 +19,8 @@ enum KeyArguments {
     flags.declare("order", .text, help: "Order of results; ASCEND or DESCEND")
     flags.declare(
       "sort-by", .text, help: "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION")
-    flags.declare("limit", .integer, default: "0", help: "Maximum number of results")
+    flags.declare(
+      "limit", .integer, default: "0", help: "Maximum number of results; 0 means no limit")
     flags.declare("prefix", .boolean, help: "Get keys with matching prefix")
     flags.declare(
       "from-key", .boolean,
@@ -61,7 +62,7 @@ enum KeyArguments {
   @Sendable static func declareConsistency(_ flags: inout FlagSet) {
     flags.declare(
       "consistency", .text, default: "l",
-      help: "Linearizable(l) or Serializable(s)")
+      help: "read consistency: l (linearizable) or s (serializable)")
   }
 
   static func isSerializable(_ values: FlagValues) throws(CommandFailure) -> Bool {

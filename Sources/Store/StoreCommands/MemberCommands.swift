@@ -23,7 +23,7 @@ extension StoreCommand {
 
   private static let memberAdd = StoreCommand(
     "member", "add", operands: "NAME",
-    summary: "Add a member to the store cluster, before starting that member.",
+    summary: "Add a member to the store; run this before you start the new member.",
     flags: { flags in
       declarePeerURLs(&flags)
       flags.declare(

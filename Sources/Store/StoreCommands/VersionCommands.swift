@@ -10,9 +10,14 @@ extension StoreCommand {
   }
 
   static let downgradeCommands: [StoreCommand] = [
-    downgrade("validate", .validate, summary: "Check whether an etcd cluster can be downgraded."),
-    downgrade("enable", .enable, summary: "Start a downgrade of an etcd cluster."),
-    downgrade("cancel", .cancel, summary: "Cancel the downgrade in progress."),
+    downgrade(
+      "validate", .validate,
+      summary: "Check if an etcd cluster can be downgraded (a Keelson store cannot)."),
+    downgrade(
+      "enable", .enable, summary: "Start downgrading an etcd cluster (fails on a Keelson store)."),
+    downgrade(
+      "cancel", .cancel,
+      summary: "Cancel the downgrade of an etcd cluster (fails on a Keelson store)."),
   ]
 
   private static func downgrade(

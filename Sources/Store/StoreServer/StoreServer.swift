@@ -133,8 +133,9 @@ final class StoreServer: PeerTransportDelegate {
     else { return }
     let update = "member update \(configuration.name) --peer-urls \(own.joined(separator: ","))"
     logger.warn(
-      "this member's peer URLs differ from those in the member list; run the command shown to "
-        + "update the list",
+      "--initial-advertise-peer-urls differs from this member's peer URLs in the "
+        + "member list, so other members may be unable to connect; to update the list, "
+        + "run 'keelson store \(update)'",
       ["known": known.joined(separator: ","), "unless-done": "keelson store \(update)"])
   }
 
@@ -274,7 +275,9 @@ final class StoreServer: PeerTransportDelegate {
     case .roundTrip(let peer, let time): peerMetrics[peer].roundTripSeconds.observe(time)
     case .peerDamaged(let peer):
       metrics.peerCorruptions.increment()
-      logger.warn("alarm CORRUPT: a member has damaged data and is being repaired", ["peer": peer])
+      logger.warn(
+        "alarm CORRUPT: another member has damaged data and is being repaired "
+          + "automatically", ["peer": peer])
     case .hashMismatch(let peer, let revision):
       metrics.peerCorruptions.increment()
       logger.error(
@@ -310,7 +313,8 @@ final class StoreServer: PeerTransportDelegate {
         host.take(.verificationFailed(file))
       } catch {
         logger.warn(
-          "failed to memory-map a checkpoint file; keeping its data in memory",
+          "failed to memory-map a data file; its contents stay in memory, so this member "
+            + "uses more memory",
           ["file": path, "error": error.description])
       }
     }
@@ -359,7 +363,8 @@ final class StoreServer: PeerTransportDelegate {
     } catch {
       let reason = (error as? MemberError).map { StartError.text(of: $0, directory) } ?? "\(error)"
       logger.error(
-        "stopped: cannot rewrite the data directory", ["directory": directory, "error": reason])
+        "stopped: cannot repair the damaged files in the data directory",
+        ["directory": directory, "error": reason])
       return false
     }
   }
@@ -400,7 +405,7 @@ final class StoreServer: PeerTransportDelegate {
     switch reason {
     case .disk(let error):
       logger.error(
-        "stopped: a write failed, so the state of the data on disk is unknown",
+        "stopped: a write failed, so the data on disk may be incomplete",
         ["error": StartError.text(of: error, configuration.dataDirectory)])
     case .removed:
       logger.warn(
@@ -412,25 +417,29 @@ final class StoreServer: PeerTransportDelegate {
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
     case .rolledBack(let had, let has):
       logger.error(
-        "cannot use the data directory: it is outdated and lacks writes that this member "
-          + "acknowledged",
+        "the data directory is an outdated copy: its Raft log lacks writes that this "
+          + "member acknowledged; rebuilding this member automatically from the other "
+          + "members",
         ["acknowledged": had, "log-ends": has])
       return rebuild()
     case .diverged(let revision):
       logger.error(
-        "alarm CORRUPT: this member's key-value hash differs from that of the majority",
+        "alarm CORRUPT: this member's key-value hash differs from that of the majority "
+          + "of members; rebuilding this member automatically from the other members",
         ["revision": revision])
       return rebuild()
     case .damaged(let file):
       logger.error(
-        "alarm CORRUPT: a file is damaged, truncated or missing; stopping to repair it",
+        "alarm CORRUPT: a data file is damaged, truncated or missing; this member is "
+          + "unavailable while it repairs the file",
         ["file": "\(configuration.dataDirectory)/\(file.text)"])
       isDamaged = true
       if case .leaving = phase { return finish(.exit(code: 0)) }
       return finish(.restart)
     case .undecodable(let index):
       logger.error(
-        "stopped: this version of Keelson cannot decode a committed Raft log entry",
+        "stopped: this version of Keelson cannot decode a committed Raft log entry; if "
+          + "other members run a newer version, upgrade this member",
         ["index": index])
     }
     finish(.exit(code: 1))
@@ -442,7 +451,9 @@ final class StoreServer: PeerTransportDelegate {
       finish(.rebuild)
     } catch {
       let advice = StartError.replacement(of: configuration.name)
-      logger.error("stopped: cannot mark this member for a rebuild. \(advice)", ["error": error])
+      logger.error(
+        "stopped: this member's data is unusable, and the automatic rebuild cannot "
+          + "start because writing to the data directory failed. \(advice)", ["error": error])
       finish(.exit(code: 1))
     }
   }

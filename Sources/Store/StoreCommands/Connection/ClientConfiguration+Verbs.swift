@@ -18,7 +18,7 @@ extension ClientConfiguration {
     flags.declare("debug", .boolean, help: "log each request to standard error")
     flags.declare(
       "max-request-bytes", .integer, help: "maximum request size in bytes (0: no limit)")
-    flags.declare("max-recv-bytes", .integer, help: "maximum response size in bytes (0: 2 GiB)")
+    flags.declare("max-recv-bytes", .integer, help: "maximum response size in bytes; 0 means 2 GiB")
     flags.declare(
       "discovery-srv", letter: "d", .text, help: "domain whose DNS SRV records list the endpoints")
     flags.declare(

@@ -5,11 +5,11 @@ import StoreClient
 extension StoreCommand {
   static let diff = StoreCommand(
     "diff", operands: "[<node> | <desired prefix> <actual prefix>]",
-    summary: "Compare desired and actual state, for nodes or for two key prefixes.",
+    summary: "Compare desired and actual state of nodes, or two key prefixes.",
     flags: {
       $0.declare(
         "watch", .boolean,
-        help: "after printing the comparison, print changes to it until interrupted")
+        help: "keep running after the comparison, and print each row that changes")
     }
   ) { (values, session) async throws(CommandFailure) in
     let target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))

@@ -48,7 +48,11 @@ struct AuthOptions: Equatable, Sendable {
     tokenLifetime = .seconds(seconds == 0 ? 300 : seconds)
     let parts = tokenFlag.split(byte: ",").map(String.init)
     if parts == ["simple"] { return }
-    guard parts.first == "jwt" else { throw Self.invalid("expected \"simple\" or \"jwt,OPTIONS\"") }
+    guard parts.first == "jwt" else {
+      throw Self.invalid(
+        "the token type must be \"simple\", or \"jwt\" with options, such as "
+          + "\"jwt,sign-method=RS256,priv-key=FILE\"")
+    }
     try readJWT(parts.dropFirst())
   }
 
@@ -60,15 +64,17 @@ struct AuthOptions: Equatable, Sendable {
         options.updateValue(pair[1], forKey: pair[0]) == nil
       else {
         throw Self.invalid(
-          "invalid or repeated option \"\(part)\": expected sign-method, pub-key, priv-key or ttl")
+          "invalid or repeated JWT option \"\(part)\"; write each option once, as "
+            + "NAME=VALUE, where NAME is sign-method, pub-key, priv-key or ttl")
       }
     }
     guard let algorithm = options["sign-method"].flatMap(SignatureAlgorithm.init) else {
       throw Self.invalid(
-        "sign-method must be one of \(SignatureAlgorithm.names.joined(separator: ", "))")
+        "the JWT option sign-method is required and must be one of "
+          + SignatureAlgorithm.names.joined(separator: ", "))
     }
     guard let lifetime = Duration(goText: options["ttl"] ?? "5m"), lifetime >= .seconds(1) else {
-      throw Self.invalid("ttl must be a duration of 1s or more")
+      throw Self.invalid("the JWT option ttl must be a duration of at least 1s, such as ttl=5m")
     }
     tokenLifetime = lifetime
     key = try Self.readKey(algorithm, options)
@@ -80,13 +86,16 @@ struct AuthOptions: Equatable, Sendable {
     let privateKey = try options["priv-key"].map(Self.read)
     guard !algorithm.isSymmetric else {
       guard let secret = privateKey?.content, !secret.isEmpty else {
-        throw Self.invalid("\(algorithm.name) requires priv-key, which must be a non-empty file")
+        throw Self.invalid(
+          "sign-method=\(algorithm.name) requires the option priv-key=FILE, where FILE "
+            + "contains the shared secret and is not empty")
       }
       return TokenKey(algorithm, secret: secret)
     }
     guard let publicKey = try options["pub-key"].map(Self.read) ?? privateKey else {
       throw Self.invalid(
-        "\(algorithm.name) requires priv-key, or pub-key if tokens are only verified")
+        "sign-method=\(algorithm.name) requires a key; add priv-key=FILE to sign and "
+          + "verify tokens, or pub-key=FILE to only verify them")
     }
     do throws(CryptoError) {
       return try TokenKey(

@@ -25,8 +25,12 @@ public struct BackupRestore {
   /// The names are those of `etcdutl snapshot restore`.
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store snapshot restore", operands: "FILE")
-    flags.declare("data-dir", .text, help: "data directory to restore into (default NAME.etcd)")
-    flags.declare("wal-dir", .text, help: "separate directory for the write-ahead log")
+    flags.declare(
+      "data-dir", .text,
+      help: "data directory to restore into (default: the --name value followed by .etcd)")
+    flags.declare(
+      "wal-dir", .text,
+      help: "directory for the write-ahead log (default: inside the data directory)")
     StoreConfiguration.declareFounding(&flags)
     StoreConfiguration.declareEncryption(&flags)
     flags.declare(
@@ -43,8 +47,8 @@ public struct BackupRestore {
         + "number reused; any value other than 0 also discards the key history")
     flags.declare(
       "mark-compacted", .boolean,
-      help: "accepted for etcdutl compatibility; a nonzero --bump-revision always compacts the "
-        + "key history")
+      help: "accepted for etcdutl compatibility; the key history is always compacted unless "
+        + "--bump-revision is 0")
     flags.declare(
       "skip-hash-check", .boolean,
       help: "do not verify the snapshot's checksum; required to restore a copy of etcd's "

@@ -14,11 +14,12 @@ struct GatewayOptions: Equatable, Sendable {
       "enable-grpc-gateway", .boolean, default: "true",
       help: "serve the etcd API as JSON over HTTP, under the path /v3/")
     flags.declare(
-      "cors", .text, help: "comma-separated origins allowed for CORS requests (default *)")
+      "cors", .text, help: "comma-separated origins allowed for CORS requests (default: any origin)"
+    )
     flags.declare(
       "host-whitelist", .text,
-      help: "comma-separated host names allowed in the Host header of non-TLS requests (default "
-        + "*)")
+      help: "comma-separated host names allowed in the Host header of non-TLS requests "
+        + "(default: any host name)")
   }
 
   init(_ values: FlagValues) throws(ConfigurationError) {

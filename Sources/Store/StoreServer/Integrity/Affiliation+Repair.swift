@@ -18,7 +18,9 @@ extension Affiliation {
     let kept = Result { () throws(StartError) in try read(in: directory) }
     switch (stored, kept) {
     case (.failure(.corrupt), .success(let affiliation?)):
-      logger.error("a file is damaged; rewriting it", ["file": directory + "/member"])
+      logger.error(
+        "the file that stores this member's ID is damaged; repairing it automatically",
+        ["file": directory + "/member"])
       do throws(DiskError) {
         // `disk` keeps the file open, so it would not see a replacement.
         try disk.perform([
@@ -51,7 +53,9 @@ extension Affiliation {
     let path = "\(directory)/\(name)"
     let found = Result { () throws(Errno) in try Files.read(path) }
     guard let content = files[name], found != .success(content) else { return }
-    logger.error("a file is damaged or missing; rewriting it", ["file": path])
+    logger.error(
+      "a file that stores this member's ID or member list is damaged or missing; "
+        + "repairing it automatically", ["file": path])
     do throws(Errno) {
       try Files.replace(path, with: content)
     } catch {

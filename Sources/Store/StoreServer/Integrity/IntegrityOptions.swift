@@ -21,7 +21,7 @@ struct IntegrityOptions: Equatable, Sendable {
       flags.declare(
         name, .duration, default: "0s",
         help: "interval between corruption checks, which compare data hashes with the other "
-          + "members; 0 means 5m")
+          + "members; the checks cannot be disabled, and 0s means every 5 minutes")
     }
     flags.declare(
       "experimental-initial-corrupt-check", .boolean,

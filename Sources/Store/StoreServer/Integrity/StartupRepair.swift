@@ -94,8 +94,9 @@ final class StartupRepair {
       until: { isCancelled || isRemoved || failure != nil || repair?.isFinished == true })
     {
       logger.warn(
-        "the repair has not finished: it requires a running member with intact data. If there "
-          + "is none, restore a backup ('keelson help backups').")
+        "still waiting to repair this member's damaged data from another member. Start "
+          + "a member that has intact data, or, if there is none, restore a backup "
+          + "('keelson help backups').")
     }
     if let repair, repair.isFinished { logger.info("checkpoint repaired", ["peer": repair.source]) }
   }

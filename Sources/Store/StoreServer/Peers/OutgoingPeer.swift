@@ -213,7 +213,7 @@ final class OutgoingPeer: ChannelDelegate {
 
   func received(_ bytes: Bytes, on channel: Channel) {
     guard case .greeting = state else {
-      complain("the peer sent unexpected data on an outgoing connection")
+      complain("the peer sent unexpected data after the handshake")
       return channel.abort()
     }
     var payloads: [Bytes] = []
@@ -237,7 +237,9 @@ final class OutgoingPeer: ChannelDelegate {
     switch answer.verdict {
     case .accepted:
       guard answer.cluster == transport.cluster, answer.from == peer else {
-        complain("a different member responded at the peer's address: \(answer.from)")
+        complain(
+          "member \(answer.from) responded at this peer's address instead of the expected "
+            + "member; check the peer URLs with 'keelson store member list'")
         return channel.abort()
       }
       state = .connected(channel)
@@ -249,13 +251,20 @@ final class OutgoingPeer: ChannelDelegate {
     case .otherCluster:
       let theirs = String(answer.cluster, radix: 16)
       let ours = String(transport.cluster, radix: 16)
-      complain("the peer belongs to another cluster: \(theirs), not \(ours)")
+      complain(
+        "the peer belongs to another cluster (its cluster ID is \(theirs), and the "
+          + "local cluster ID is \(ours)); check --initial-cluster and "
+          + "--initial-cluster-token on both members")
       channel.close()
     case .otherMember:
-      complain("a different member is at the peer's address: \(answer.from)")
+      complain(
+        "member \(answer.from) responded at this peer's address instead of the expected "
+          + "member; check the peer URLs with 'keelson store member list'")
       channel.close()
     case .unknownMember:
-      complain("this member is not in the peer's member list: \(transport.local)")
+      complain(
+        "the local member (ID \(transport.local)) is not in the peer's member list; if "
+          + "this persists, check the list with 'keelson store member list'")
       channel.close()
     case .removed:
       channel.close()

@@ -31,8 +31,10 @@ struct AccessOptions {
         help: "comma-separated subject alternative names (SANs); a \(side) certificate must have "
           + "one of them")
     }
-    flags.declare("tls-min-version", .text, help: "minimum TLS version: TLS1.2 (default) or TLS1.3")
-    flags.declare("tls-max-version", .text, help: "maximum TLS version: TLS1.2 or TLS1.3 (default)")
+    flags.declare(
+      "tls-min-version", .text, help: "minimum TLS version: TLS1.2 or TLS1.3 (default TLS1.2)")
+    flags.declare(
+      "tls-max-version", .text, help: "maximum TLS version: TLS1.2 or TLS1.3 (default TLS1.3)")
     flags.declare("cipher-suites", .text, help: "allowed TLS cipher suites, comma-separated")
   }
 

@@ -29,8 +29,8 @@ struct Rebuild {
     // A last survivor is better than none, however old.
     if !Rescue.isDue(configuration) {
       logger.warn(
-        "this member's data is unusable; requesting a new member ID from the other members "
-          + "in order to rebuild it")
+        "this member's data is outdated or damaged; requesting a new member ID so that "
+          + "it can rejoin the cluster and copy the data from the other members")
       let admission = Admission(configuration: configuration, predecessor: refused)
       successor = try admission.decide(settings, loop: loop)
     }
@@ -39,7 +39,9 @@ struct Rebuild {
         let former = try FormerData.putAside(in: folder, before: "rebuild", keeping: Self.marker)
       {
         logger.warn(
-          "rebuilding this member under a new member ID; you can delete the previous data",
+          "rebuilding this member from the other members under a new member ID, because "
+            + "its data was outdated or damaged; the old data was moved to a directory that "
+            + "you can delete",
           ["folder": former])
       }
       try Files.remove("\(folder)/\(Self.marker)")

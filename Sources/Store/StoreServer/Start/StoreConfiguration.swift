@@ -100,9 +100,15 @@ extension StoreConfiguration {
 
   private static func declareMember(_ flags: inout FlagSet) {
     flags.declare(
-      "config-file", .text, help: "etcd YAML configuration file, used instead of other flags")
-    flags.declare("data-dir", .text, help: "path of the data directory (default NAME.etcd)")
-    flags.declare("wal-dir", .text, help: "separate directory for the write-ahead log")
+      "config-file", .text,
+      help: "etcd YAML configuration file; if set, other flags are ignored, except those "
+        + "for encryption and access control")
+    flags.declare(
+      "data-dir", .text,
+      help: "path of the data directory (default: the --name value followed by .etcd)")
+    flags.declare(
+      "wal-dir", .text,
+      help: "directory for the write-ahead log (default: inside the data directory)")
     flags.declare(
       "listen-client-urls", .text, default: "http://localhost:2379",
       help: "comma-separated URLs to listen on for client traffic")
@@ -192,8 +198,9 @@ extension StoreConfiguration {
       help: "maximum number of learners (non-voting members)")
     flags.declare(
       "certificate-roles", .text,
-      help: "JSON file that defines which keys each client certificate may access; used only "
-        + "if the store has no certificate roles yet")
+      help: "JSON file that defines which keys each client certificate may access; ignored "
+        + "if the store already has these permissions (change them with 'keelson store "
+        + "certificate-roles apply')")
   }
 
   static func declareEncryption(_ flags: inout FlagSet) {
@@ -227,8 +234,9 @@ extension StoreConfiguration {
       help: "require peer certificates (always enabled with --peer-trusted-ca-file)")
     flags.declare(
       "listen-node-urls", .text,
-      help: "comma-separated HTTPS URLs to listen on for traffic from nodes; clients of these "
-        + "URLs get only the permissions of the role \"node\"")
+      help: "comma-separated HTTPS URLs to listen on for Kubernetes nodes; if "
+        + "--certificate-roles is used, clients of these URLs get only the permissions of "
+        + "its \"node\" role")
     flags.declare("node-cert-file", .text, help: "PEM certificate for --listen-node-urls")
     flags.declare("node-key-file", .text, help: "PEM private key for --node-cert-file")
     flags.declare(

@@ -33,12 +33,13 @@ public enum StoreProcess {
 
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
-    let path = try system("cannot restart the process") { () throws(Errno) in
+    let path = try system("cannot restart the store process automatically") { () throws(Errno) in
       try Machine.executablePath()
     }
     // An upgrade may have deleted the file since the process started.
     let program = Files.exists(path) ? path : "/proc/self/exe"
-    throw .system("cannot restart the process", Process.become([program] + arguments))
+    throw .system(
+      "cannot restart the store process automatically", Process.become([program] + arguments))
   }
 
   /// How long the end of the process waits for a reader of its log.
@@ -255,7 +256,9 @@ public enum StoreProcess {
         "discarded an incomplete write at the end of the write-ahead log", ["position": position])
     }
     for gate in configuration.integrity.ignoredFeatureGates {
-      logger.warn("feature gate \(gate) has no effect on this store")
+      logger.warn(
+        "feature gate \(gate) has no effect on this store; you can remove it from "
+          + "--feature-gates")
     }
     if let key = setup.encryption.current {
       logger.info("the data directory is encrypted", ["key": Hex.digits(key.name)])

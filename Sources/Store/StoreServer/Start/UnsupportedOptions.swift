@@ -50,7 +50,8 @@ enum UnsupportedOptions {
     ),
     (
       ["proxy", "experimental-enable-v2v3"], .text,
-      "the v2 API and its proxy are not supported; connect v3 clients to the members"
+      "the etcd v2 API and v2 proxy are not supported; use v3 clients and connect "
+        + "them directly to the members"
     ),
     (
       ["enable-distributed-tracing", "experimental-enable-distributed-tracing"], .boolean,
@@ -58,7 +59,8 @@ enum UnsupportedOptions {
     ),
     (
       ["enable-log-rotation"], .boolean,
-      "log rotation is not built in; use logrotate on the files of --log-outputs"
+      "log rotation is not built in; use logrotate on the files listed in "
+        + "--log-outputs"
     ),
     (
       ["memory-mlock", "experimental-memory-mlock"], .boolean,
@@ -68,7 +70,10 @@ enum UnsupportedOptions {
 
   static func declare(_ flags: inout FlagSet) {
     for name in alwaysOn {
-      flags.declare(name, .boolean, help: "accepted for etcd compatibility; always enabled")
+      flags.declare(
+        name, .boolean,
+        help: "accepted for etcd compatibility; the store always behaves as if this flag were "
+          + "true")
     }
     for (names, kind, reason) in refused {
       for name in names { flags.declare(name, kind, help: reason) }
