@@ -121,8 +121,8 @@ keelson down
   ManualPage(topic: "install", aliases: [], chapter: "Getting started", title: "Install Keelson", text: #"""
 # Install Keelson
 
-Build a Debian package or a static archive, install it, and get the kubectl and etcdctl clients. You need Swift only on
-the machine that builds Keelson, not on the hosts that run it.
+This page shows how to build and install Keelson as a Debian package or a static archive, and how to get kubectl and
+etcdctl. You need Swift only on the machine that builds Keelson, not on the hosts that run it.
 
 Run these commands as root in a clone of the repository, on Debian 12 with Swift installed:
 
@@ -173,15 +173,16 @@ systemctl enable --now keelson
 ```
 
 - **Configuration.** Set the flags of `keelson up` as environment variables in `/etc/default/keelson`. For example,
-  `KEELSON_MEMBERS=1` is the same as `--members 1`. Write this file before the first start.
+  `KEELSON_MEMBERS=1` is the same as `--members 1`. Write this file before you first start the unit, because some flags
+  apply only to a new cluster.
 - **Logs.** `journalctl -u keelson` shows the output of `keelson up`. The logs of the components are in
   `/var/lib/keelson/logs`.
 - **Restarts.** `systemctl restart keelson` restarts all pods, as a reboot does. The cluster supervisor starts and
   monitors the other components. If the supervisor crashes, systemd restarts it while the components keep running.
   systemd retries a failed start every 5 seconds, indefinitely.
-- **Disk space.** A new cluster requires 512 MiB of free space. With less, an existing cluster still starts, but prints
-  a warning. `keelson up` reserves 4 MiB in `/var/lib/keelson/run/reserved-space`, and deletes that file if the disk is
-  full, so that the cluster can still start.
+- **Disk space.** A new cluster requires 512 MiB of free space. An existing cluster starts with less space, but prints a
+  warning. The file `/var/lib/keelson/run/reserved-space` reserves 4 MiB. If the disk is full, `keelson up` deletes this
+  file so that the cluster can start.
 
 ## Run a single component with systemd
 
@@ -212,13 +213,13 @@ The Tab key completes commands and flags, and also the cluster's namespaces, obj
 
 ## Upgrade
 
-Install or unpack the new version over the old one, then run `keelson upgrade apply`. Until then, each process keeps
-running the old version unless it restarts. See `keelson help upgrades`.
+Install or unpack the new version over the old one, then run `keelson upgrade apply`. Running processes use the old
+version until you run this command or they restart. See `keelson help upgrades`.
 
 ## Uninstall
 
-Only the `keelson` binary can clean up pods, mounts and firewall rules. Before you uninstall, stop any clusters outside
-`/var/lib/keelson`. If you started node agents manually, also stop their pods.
+Before you uninstall, stop every cluster whose directory is not `/var/lib/keelson`, because you need the `keelson`
+binary to remove its pods, mounts and firewall rules. If you started node agents manually, also stop their pods.
 
 | Command | Effect |
 |---|---|
@@ -360,28 +361,28 @@ If `keelson up` cannot create the cluster network, it starts the cluster anyway 
 line. All nodes then share the host's network, and Services and cluster DNS do not work. Every later `keelson up` tries
 again. Two causes of this failure are common:
 
-- **The pod, node or Service range overlaps another of these ranges or a host network.** If you passed `--cluster-cidr`,
-  `--node-cidr` or `--dual-stack`, the cluster does not start at all.
+- **The pod, node and Service address ranges overlap each other or a network of the host.** If the ranges overlap and
+  you passed `--cluster-cidr`, `--node-cidr` or `--dual-stack`, the cluster does not start at all.
 - **Another cluster on this host already uses the bridge `keelson0`.** Only one cluster per host can have a cluster
   network. The pods of a second cluster get addresses in 10.245.0.0/16, unless you set `--cluster-cidr`.
 
 ## Limits
 
-- The number of store members is fixed by the first `keelson up`. You can add nodes and API servers later, but you
-  cannot remove them. A node agent uses an added API server only after the agent restarts.
+- You cannot change the number of store members after the first `keelson up`. You can add nodes and API servers later,
+  but you cannot remove them. A running node agent does not use a new API server until the agent restarts.
 - Store members and API servers listen only on 127.0.0.1 and on the bridge `keelson0`, so other hosts cannot reach them.
 - Store members use the client ports 12379, 22379, 32379 and so on. Each member also uses the next two ports, such as
   12380 for its peers and 12381 for nodes. API servers use ports from 6443 upward. If a port is in use during the first
-  `keelson up`, a free port is chosen instead. Ports 32379 and 32381 are in the NodePort range, so on the bridge
-  `keelson0` the third member uses 29379 and 29381 instead.
+  `keelson up`, a free port is chosen instead. The third member listens on ports 32379 and 32381 only at 127.0.0.1,
+  because they are in the NodePort range. At the address of the bridge `keelson0`, it uses 29379 and 29381.
 - `--merge-kubeconfig` always writes the context `keelson`, so a second cluster replaces the first one's context.
   `keelson down` does not remove the context.
 - The Service range cannot be changed.
-- Firewall rules such as those of Docker or ufw block the traffic of every node except the first. To allow this traffic,
-  run `iptables -I FORWARD -i keelson0 -j ACCEPT`, `iptables -I FORWARD -o keelson0 -j ACCEPT` and
+- Firewall rules such as those of Docker or ufw block the traffic of the additional nodes (`n2`, `n3` and so on). To
+  allow this traffic, run `iptables -I FORWARD -i keelson0 -j ACCEPT`, `iptables -I FORWARD -o keelson0 -j ACCEPT` and
   `iptables -I INPUT -i keelson0 -j ACCEPT`.
-- After `nft flush ruleset`, Keelson restores its nftables tables within 10 seconds. If the bridge is deleted, run
-  `keelson up` to recreate it.
+- After `nft flush ruleset`, Keelson restores its nftables tables within 10 seconds. If the Linux bridge `keelson0` is
+  deleted, run `keelson up` to recreate it.
 - On every node except the first, a pod that uses `hostNetwork` cannot reach a DNS resolver on the host's loopback
   address. Set `dnsPolicy: ClusterFirstWithHostNet` in the pod.
 
@@ -519,7 +520,7 @@ keelson store version             # show the etcd API version
 | CoreDNS, configured with a Corefile | A built-in DNS server on each node, without stub domains or rewrites | `dns` |
 | metrics-server provides `kubectl top` | Resource metrics are built in | `top` |
 | k3s includes Traefik | A built-in ingress controller uses haproxy; enable it with `--ingress` | `ingress` |
-| k3s includes ServiceLB | A `LoadBalancer` Service stays pending until you configure an address pool or a provider | `load-balancers` |
+| k3s includes ServiceLB | A `LoadBalancer` Service stays pending until you configure an address pool or a program that creates cloud load balancers | `load-balancers` |
 | A single-node cluster can be expanded | Other hosts can join a cluster created with `keelson init`, but not one created with `keelson up` | `hosts` |
 
 ## Workload behavior
@@ -618,7 +619,7 @@ keelson status
 | process runtime | The mode in which pods run as host processes (`--runtime process`). | none |
 | host process | A pod that runs directly on the host, without a container, an image or isolation. | none |
 | cluster directory | The directory with a cluster's data, certificates and logs on one host (`--dir`). | `/etc/kubernetes` and `/var/lib/etcd` |
-| trust domain | A group of ports that accept certificates from the same certificate authority (CA). A cluster has five by default. | the cluster CA and the etcd CA |
+| trust domain | A group of servers and clients whose certificates are signed by the same certificate authority (CA). A cluster has five by default. | the cluster CA and the etcd CA |
 | attempt | One run of a container. Each restart begins a new attempt. | container attempt in the CRI |
 
 ## Store and reconcilers
@@ -642,8 +643,8 @@ keelson status
 # The store
 
 The store is Keelson's replicated key-value database. It runs as one or more server processes, called members. The store
-uses Raft, implements the etcd v3 API and works with etcd clients such as `etcdctl`. You can use it alone, without the
-rest of the cluster and without root.
+uses Raft, implements the etcd v3 API and works with etcd clients such as `etcdctl`. You can run the store without any
+Kubernetes components and without root.
 
 ```sh
 keelson store up                    # start three members on this host
@@ -652,8 +653,8 @@ keelson store get greeting          # prints the key and its value
 keelson store down                  # stop the members; add --purge to delete the data
 ```
 
-`keelson store up` manages the members and their TLS certificates; for details, see `keelson help sidecars`. The rest of
-this page describes members that you configure and start yourself with `keelson store serve`.
+`keelson store up` configures the members and creates their TLS certificates for you (`keelson help sidecars`). The rest
+of this page describes members that you configure and start yourself with `keelson store serve`.
 
 | Task | Page |
 |---|---|
@@ -756,8 +757,7 @@ member and always include both directories.
 | A restore or a repair replaces the member's data | The previous log is moved to `DIR/before-...` |
 
 If the WAL disk is lost, start the member once with `--discard-log-from=wal`. The member then copies all data from the
-other members. In a single-member cluster, you lose all writes made since the member last saved its state to the data
-directory.
+other members. In a single-member cluster, you lose all writes since the last Raft snapshot in the data directory.
 
 To stop using a WAL directory, replace the `wal` link in the data directory with the directory that it points to.
 `keelson store snapshot restore` also accepts `--wal-dir`.
@@ -795,11 +795,11 @@ Logging never blocks a member. If the log output is too slow, the member drops l
   member regenerates this certificate if it expires within 30 days or is not valid for every host in the member's URLs.
 - As in etcd, `--peer-auto-tls` encrypts peer traffic but does not authenticate peers.
 - The member reads the revocation list at every TLS handshake, and rejects all certificates while the list is
-  unreadable. As in etcd, existing connections stay open. `--client-crl-file` also applies to the separate client port
-  that Kubernetes nodes connect to (`--listen-node-urls`).
-- If you require client certificates, every client listen URL must use TLS, or the member fails to start. The same is
-  true for peer certificates and peer URLs. The default value of `--listen-peer-urls` causes only a warning. So does a
-  loopback address or Unix socket without TLS, if the same flag also lists a TLS URL.
+  unreadable. As in etcd, existing connections stay open. `--client-crl-file` also applies to `--listen-node-urls`, the
+  URLs at which Kubernetes nodes connect to the store.
+- If you require client or peer certificates, the corresponding listen URLs must use TLS, or the member fails to start.
+  Two URLs without TLS are allowed, with a warning: the default peer URL (`http://localhost:2380`), and a loopback
+  address or Unix socket that is listed together with a TLS URL.
 
 ## Operation
 
@@ -810,10 +810,10 @@ Logging never blocks a member. If the log output is too slow, the member drops l
   when a quarter of it is obsolete. `keelson store defrag` releases the remaining space without blocking the member.
 - **Space quota.** When data and history reach 2 GiB (`--quota-backend-bytes`), the store raises the NOSPACE alarm and
   rejects puts, as etcd does. To recover, delete keys and run `keelson store compact REVISION`. The alarm clears when
-  usage drops below 95% of the quota. Kubernetes nodes, controllers and schedulers may exceed the quota by 10% or 8 MiB,
-  whichever is larger (`keelson help roles`).
-- **Leases.** Leases do not expire while the store is paused, has no leader or cannot commit writes. This applies only
-  if the outage exceeds the election timeout and lasts more than one second. Afterward, each lease's remaining TTL is
+  usage drops below 95% of the quota. Nodes, controllers and schedulers can still write until usage exceeds the quota by
+  10% or 8 MiB, whichever is larger (`keelson help roles`).
+- **Leases.** Leases do not expire during an outage that is longer than both the election timeout and one second. An
+  outage means that the store is paused, has no leader or cannot commit writes. Afterward, each lease's remaining TTL is
   extended by the length of the outage, up to 10 seconds.
 - **Connection limit.** Every Keelson server reserves one eighth of its open file limit for internal use. This reserve
   is at least 256 file descriptors, but never more than half of the limit. When only the reserve is left, the server
@@ -822,7 +822,7 @@ Logging never blocks a member. If the log output is too slow, the member drops l
   before the restart. After a power loss, the member cannot determine that revision, so it also waits for a leader.
 - **Shutdown.** On SIGTERM, a member transfers leadership, completes in-flight requests, closes watches and exits.
 - **Large reads.** Large reads and hash computations do not delay small reads. A large response is produced only as fast
-  as the client reads it. If more than 100,000 requests are waiting, a member responds with `too many requests`.
+  as the client reads it. If more than 100,000 requests are pending, a member rejects new ones with `too many requests`.
 - **Compression.** Clients may compress requests with gzip. Responses are not compressed.
 - **Metrics.** Metrics have the same names as in etcd, so etcd's alerts and dashboard work. `grpc_server_handling_seconds`
   is not exported. A request that takes longer than `--warning-apply-duration` to apply is logged and counted in
@@ -830,19 +830,18 @@ Logging never blocks a member. If the log output is too slow, the member drops l
 
 ## Limits
 
-- `--max-request-bytes` can be at most 15 MiB. While any member runs an earlier Keelson release, requests above 6 MiB
-  are rejected.
+- `--max-request-bytes` can be at most 15 MiB. Older Keelson releases have a limit of 6 MiB, which applies to the whole
+  cluster until you upgrade every member.
 - If a member's disk is full, the member exits with an error message. No acknowledged write is lost.
 - While the store applies a very large `DeleteRange`, other requests wait, but no leader election is triggered. A member
-  is blocked while it executes a transaction (`Txn`), expires a lease or installs a snapshot from a peer.
+  serves no other requests while it executes a transaction (`Txn`), expires a lease or installs a snapshot from a peer.
 - A `Txn` is rejected if its key ranges contain too many keys in total. The limit is 4,000,000 keys or eight times the
   number of keys in the store, whichever is larger.
-- If the response to a `Txn` reaches 256 MiB before its last range request, the client gets an error. The `Txn` is still
-  executed.
+- A `Txn` returns an error if its response reaches 256 MiB while range requests remain. Its writes still take effect.
 - Where etcd versions differ, the store behaves like etcd 3.6. The file `Tests/EndToEnd/store/differences.py` in the
   source repository lists how the store differs from etcd 3.4 and 3.5.
-- After a restart or a leader change, etcd resets each lease to its full TTL. In Keelson, each lease resumes with the
-  TTL that remained when the store last committed a write.
+- After a restart or a leader change, etcd resets each lease to its full TTL. Keelson instead restores the TTL that the
+  lease had left at the time of the store's last write.
 
 ## In this chapter
 
@@ -881,10 +880,10 @@ To write a sidecar of your own, see `keelson help own-reconcilers`.
 | `keelson status` | Shows the status of the members; exits with status 1 if any member is not serving |
 | `keelson store down` | Stops the members and keeps the data; `--purge` also deletes the data |
 
-`keelson store up` accepts the `--dir`, `--members`, `--quota-backend-bytes` and `--pid-file` flags of `keelson up`.
-Both commands use the same directory, ports and log files (`keelson help up`). A background process, the cluster
-supervisor, renews the members' certificates and restarts any member that exits. Revisions older than five minutes are
-compacted automatically.
+`keelson store up` accepts `--dir`, `--members`, `--quota-backend-bytes` and `--pid-file`, which work as they do for
+`keelson up`. Both commands use the same directory, ports and log files (`keelson help up`). A background process, the
+cluster supervisor, renews the members' certificates and restarts any member that exits. Revisions older than five
+minutes are compacted automatically.
 
 The members listen on 127.0.0.1 and require a client certificate. Only your user account can read the certificates, so
 other users of the host cannot read or write the store. If another user also runs `keelson store up`, that user's store
@@ -919,8 +918,9 @@ keelson agent --hollow 2 &                       # two hollow nodes
 
 You can start any number of sidecars. Different reconcilers run independently, and replicas of the same reconciler elect
 a leader (`keelson help reconcilers`). The controller manager and the scheduler automatically use their own client
-certificates from the cluster directory. The role in each certificate limits which store keys the process can access
-(`keelson help roles`). If its default metrics port is in use, a sidecar chooses a free port and logs it.
+certificates from the cluster directory. Each certificate's organization (O) names a role, which lists the keys in the
+store that the process can read and write (`keelson help roles`). If its default metrics port is in use, a sidecar
+chooses a free port and logs it.
 
 Create a Deployment by writing its key. `keelson store put` stores the value unchanged, so you must create the namespace
 and set the object's `uid` yourself. `keelson apply -f` does both for you.
@@ -951,7 +951,8 @@ keelson store diff --watch             # keep running, and print each row that c
 For a node, `keelson store diff` compares what the node should run (the keys under `/nodes/NODE/desired/`) with what the
 node reports (the keys under `/nodes/NODE/actual/`). The command reads all keys at the same revision. It exits with
 status 0 even if there are differences. The default output truncates long values and quotes values that contain control
-characters. `-w json` prints full values, except for Ingresses, whose stored values include TLS private keys.
+characters. `-w json` prints full values. For an Ingress, it prints only a summary, because the value contains TLS
+private keys.
 
 | Value in the DIFFERENCE column | Meaning |
 |---|---|
@@ -959,7 +960,7 @@ characters. `-w json` prints full values, except for Ingresses, whose stored val
 | `not desired` | Only the actual key exists. When you compare nodes, `-w json` prints this as `not wanted` |
 | `not running`, `stopping`, `not ready`, `not deleted`, `not served`, `partly served` | The state that the node reports differs from the desired state |
 | `unreadable` | A value is not valid JSON |
-| `no heartbeat`, `stale report` | The lease of the node agent (for an Ingress, of the node proxy) has expired, so the reported state may be outdated |
+| `no heartbeat`, `stale report` | The lease of the node agent (for an Ingress, of the node's Service proxy) has expired, so the reported state may be outdated |
 | `values differ` | The values differ, and the actual key is at least as recent as the desired key. This is normal if a reconciler stores its output in the actual key |
 | `desired is newer` | The values differ, and the desired key was written later. For a node, the reported state is based on an older desired value, and `-w json` prints `newer wish not taken up` |
 | `removed` | Both keys were deleted; shown only with `--watch` |
@@ -981,10 +982,10 @@ keelson store get /actual/greeting        # the value is HELLO
 ```
 
 For each key under the `--desired` prefix, `keelson reconcile` runs the program that follows `--` and passes the key's value
-on standard input. It stores the program's standard output under the same name in the `--actual` prefix. This page calls
-the input key the desired key, and the output key the actual key.
+on standard input. It writes the program's standard output to the key with the same name under the `--actual` prefix. A
+desired key is a key under `--desired`, and an actual key is a key under `--actual`.
 
-The command finds the store in the same way as `keelson store get` (`keelson help sidecars`). It also works with etcd.
+`keelson reconcile` connects to the same store as `keelson store get` (`keelson help sidecars`). It also works with etcd.
 
 ## Write a reconciler as a script
 
@@ -1015,8 +1016,8 @@ The command finds the store in the same way as `keelson store get` (`keelson hel
    keelson store del /greetings/desired/first      # runs the cleanup, then deletes the actual key
    ```
 
-`store diff` compares the values under two prefixes byte by byte, so it reports `values differ` whenever a program
-transforms its input.
+`keelson store diff` compares the values under two prefixes byte by byte. It reports `values differ` if your program's
+output differs from its input.
 
 For high availability, start more replicas with the same command on any host. Replicas with the same `--actual` prefix
 elect a leader, and only the leader runs the program. In the source repository, `Fixtures/reconcilers/files.sh` is an
@@ -1045,8 +1046,9 @@ On timeout, shutdown or loss of leadership, the process group receives SIGTERM, 
 
 ## When the program runs
 
-The program must be idempotent. It runs at least once for the latest state of each key, and often more than once. In the
-following table, "`put` runs" means that the program runs with `RECONCILE_EVENT=put`, and likewise for `delete`.
+The program must be idempotent. It runs at least once after a key's last change, and often runs again with the same
+value. In the following table, "`put` runs" means that the program runs with `RECONCILE_EVENT=put`, and likewise for
+`delete`.
 
 | Event | Result |
 |---|---|
@@ -1095,9 +1097,9 @@ The role may read the `--desired` prefix. It may read and write the `--actual` p
 `/reconcilers/` where the reconciler keeps its own state (see "Fencing and state"). If you use passwords instead of
 certificates, grant the user the same access to these three prefixes.
 
-The command writes the certificate, its private key, the CA certificate and a `client.json` file to the directory
-`greeter`. Use `--out` to choose another directory. To run the reconciler on another host, copy that directory and also
-pass `--endpoints`.
+`keelson certs issue` writes the certificate, its private key, the CA certificate and a `client.json` file to the
+directory `greeter`. Use `--out` to choose another directory. To run the reconciler on another host, copy that directory
+and also pass `--endpoints`.
 
 The certificate has the same validity period as the cluster's certificates, one year by default. To renew the
 certificate, run the command again. Also rerun it after each step of a CA rotation (`keelson help pki`). To revoke
@@ -1185,8 +1187,8 @@ For example, `/reconcilers/%2Factual%2F/` contains these keys:
 | `desired` | The value of `--desired`. A replica that is started with a different value exits, because it would otherwise delete every actual key |
 
 The `--actual` prefixes of different reconcilers must not overlap. At startup, a reconciler looks up the other
-reconcilers under `/reconcilers/`, and exits if it finds an overlap. A certificate from `keelson certs issue` does not
-allow this lookup, so the check is done when the certificate is issued.
+reconcilers under `/reconcilers/`, and exits if it finds an overlap. A reconciler that uses a certificate from
+`keelson certs issue` has no permission for this lookup. Instead, `keelson certs issue` checks for overlaps.
 
 ## Limits
 
@@ -1194,7 +1196,8 @@ allow this lookup, so the check is done when the certificate is issued.
 - `--actual` must not overlap the prefixes that Keelson uses (`keelson help keys`). Neither `--desired` nor `--actual`
   may overlap `/reconcilers/`.
 - The leader keeps all keys and values under `--desired` and `--actual` in memory.
-- If a key under `--desired` changes during every run of your program, its result is never written.
+- Your program's output is discarded if the key under `--desired` changes during the run. A key that changes constantly
+  might therefore never get a result.
 - The leadership check (fencing) protects only writes to the store. While the leader's process is paused, its programs
   keep running, even if another replica has become the leader. If the reconciler is killed with SIGKILL, its programs
   are also killed, but their child processes are not.
@@ -1219,7 +1222,7 @@ keelson store del /app/color
 
 `keelson store SUBCOMMAND --help` lists the flags of a subcommand. You can also set connection flags as `KEELSON_*` or
 `ETCDCTL_*` environment variables, such as `KEELSON_ENDPOINTS` or `ETCDCTL_USER`. If you specify no endpoints, the
-command connects to the local store (for the search order, see `keelson help sidecars`).
+command connects to the local store (`keelson help sidecars` lists the addresses that it tries).
 
 | Purpose | Subcommands |
 |---|---|
@@ -1273,9 +1276,9 @@ variables:
 | `ETCD_LOCK_KEY` | The holder's key, which exists only while the lock is held |
 | `ETCD_LOCK_REV` | A revision that is higher for each new holder |
 
-To protect a write to the store, use a transaction that succeeds only if the create revision of `ETCD_LOCK_KEY` is
-unchanged. To protect a write to another system, send that create revision as a fencing token. The other system can then
-reject writes with a lower token.
+To protect a write to the store, use a transaction that succeeds only if the lock's key (`ETCD_LOCK_KEY`) still has the
+same create revision. To protect a write to another system, send that create revision as a fencing token. The other
+system can then reject writes with a lower token.
 
 ### The Lock and Election APIs
 
@@ -1325,8 +1328,8 @@ test prefix already contains keys. It deletes its test keys when it finishes or 
 
 ## Limits
 
-- As in etcd, the store reads all keys under `NAME/` each time a client requests the lock `NAME` or the lock's holder
-  changes. Do not store other data under that prefix, and keep the number of waiting clients below a few thousand.
+- As in etcd, each request for the lock `NAME` reads all keys under `NAME/`. So does each change of the lock's holder.
+  Do not store other data under that prefix, and keep the number of waiting clients below a few thousand.
 
 """#),
   ManualPage(topic: "members", aliases: [], chapter: "Store", title: "Add, replace and remove store members", text: #"""
@@ -1362,9 +1365,9 @@ a wrong peer URL cannot cause quorum loss. If you entered a wrong URL, remove th
 
 A removed member exits with status 0; a leader first transfers leadership. The member's data directory cannot be reused.
 
-With `member add --learner`, the new member does not vote until you run `keelson store member promote m4`. A learner serves
-only status requests and serializable reads, so do not include it in your clients' endpoints. To allow more than one
-learner, raise `--max-learners`.
+With `member add --learner`, the new member does not vote until you run `keelson store member promote NAME`. A learner
+serves only status requests and serializable reads, so do not include it in your clients' endpoints. To allow more than
+one learner, raise `--max-learners`.
 
 ## Replace a member that lost its disk
 
@@ -1372,22 +1375,22 @@ learner, raise `--max-learners`.
 keelson store member replace m3
 ```
 
-After you run this command, start the member (here, `m3`) with its usual flags and an empty data directory. The member
-contacts the other members in its `--initial-cluster`, joins under a new ID and copies all data from them.
+After you run `member replace`, start the member (here, `m3`) with its usual flags and an empty data directory. The
+member contacts the other members in its `--initial-cluster`, joins under a new ID and copies all data from them.
 
 If a member's files are damaged but not lost, the store repairs them automatically: `keelson help corruption`.
 
 ## Start a member from an old copy of its disk
 
-A member that starts from a copy of its data directory, or from a virtual machine snapshot, loses the writes that it
-acknowledged and the Raft votes that it cast after the copy was made. The other members can detect the loss, because
-they track which writes each member has acknowledged. The outdated member then logs a message that contains `refused`
-and moves its files to a `before-rebuild-...` directory. It rejoins under a new ID and copies all data.
+If you start a member from an old copy of its data directory, such as a virtual machine snapshot, the member loses its
+later writes and Raft votes. The other members can detect the loss, because they track which writes each member has
+acknowledged. The outdated member then logs a message that contains `refused` and moves its files to a
+`before-rebuild-...` directory. It rejoins under a new ID and copies all data.
 
 An outdated member rejoins automatically, but only if the other members have a quorum. Without a quorum, the outdated
 member exits with status 1 and tries to rejoin at its next start.
 
-The store does not always detect an old copy. At least one running member must have communicated with the outdated
+The store does not always detect an old copy. Detection requires a running member that communicated with the outdated
 member after the copy was made. A copy that lacks only the last five seconds of writes may not be detected. To return a
 whole cluster to an earlier state, restore a backup.
 
@@ -1425,8 +1428,9 @@ Use this procedure if a majority of members is permanently lost. If no member su
 The survivor becomes a single-member cluster with all the data in its log. Writes that reached only the other members are
 lost. To force every client to relist, the member adds one billion to the revision and compacts all earlier history.
 
-`--force-new-cluster` takes effect only once. To use the flag again, even after `snapshot restore --in-place`, first
-start the member once without it. The member rejects the flag if the cluster still has a quorum.
+`--force-new-cluster` takes effect only once. To use the flag again, first start the member once without it. You must do
+so even if you have since run `snapshot restore --in-place`. The member rejects the flag if the cluster still has a
+quorum.
 
 ## Upgrade members
 
@@ -1435,8 +1439,8 @@ the members one at a time with the new binary.
 
 Each member reports the newest version of the Raft log format that it supports. Features that require a newer format are
 unavailable until all members support that format. Until then, operations such as membership changes and imports from
-etcd fail with `not capable`. The previous Keelson release may be unable to open the data directories after any of these
-operations: upgrading all members, using `--force-new-cluster`, or restoring a backup.
+etcd fail with `not capable`. After you upgrade all members, use `--force-new-cluster` or restore a backup, the previous
+Keelson release might not be able to open the data directories.
 
 ## Limits
 
@@ -1451,9 +1455,9 @@ operations: upgrading all members, using `--force-new-cluster`, or restoring a b
   ManualPage(topic: "gateway", aliases: [], chapter: "Store", title: "The JSON gateway", text: #"""
 # The JSON gateway
 
-The store serves the etcd v3 API as JSON on its client port, over HTTP/1.1 and HTTP/2. Use this gateway from clients that
-do not support gRPC, such as Patroni, etcd3gw and curl. Keys and values are base64-encoded: this example writes, reads
-and watches the key `foo` with the value `bar`.
+The store serves the etcd v3 API as JSON on its client port, over HTTP/1.1 and HTTP/2. Use this gateway from clients
+that do not support gRPC, such as Patroni, etcd3gw and curl. Keys and values are base64-encoded. This example writes,
+reads and watches the key `foo` with the value `bar`.
 
 ```sh
 keelson store serve &
@@ -1532,8 +1536,8 @@ In a stream, an error is the last line. If the stream has already returned a res
 
 ## Restrict access from browsers
 
-If a browser can reach the store over plain HTTP, even on `localhost`, any web page can send it requests. etcd has the
-same default. To block these requests, require client certificates, enable authentication, or disable the gateway.
+By default, as with etcd, any web page can send requests to a store that the browser can reach over plain HTTP, even on
+`localhost`. To block these requests, require client certificates, enable authentication, or disable the gateway.
 
 | Flag | Default | Effect |
 |---|---|---|
@@ -1546,8 +1550,8 @@ on the client port, but not to gRPC or the metrics port.
 
 ## Differences from etcd
 
-- The client certificate identifies the caller and determines which data the caller can access
-  (`keelson help roles`). etcd's gateway does not forward the client certificate.
+- The client certificate identifies the caller and determines which data the caller can access (`keelson help roles`).
+  In etcd, the gateway does not forward the client certificate.
 - An unknown enum name is an error, as in etcd 3.5. etcd 3.6 ignores it.
 - The gateway processes a request only after it has received the whole body, so a client cannot send more requests on an
   open stream. WebSocket is not supported.
@@ -1624,9 +1628,10 @@ keelson store alarm list          # list the members that currently report corru
 keelson store verify /srv/m1      # check the data directory of a stopped member
 ```
 
-A member verifies checksums before it serves, compares, backs up, compacts or sends data. If the member finds damage, it
-logs `alarm CORRUPT` with the file name, closes its connections, gives up leadership and starts a repair. Clients fail
-over to the other members, which keep serving as long as they have a quorum.
+A member verifies checksums before it uses data for a client request, a hash comparison, a backup, compaction or
+replication. If the member finds damage, it logs `alarm CORRUPT` with the file name, closes its connections, gives up
+leadership and starts a repair. Clients fail over to the other members, which keep serving as long as they have a
+quorum.
 
 A data directory contains these files:
 
@@ -1646,8 +1651,8 @@ A data directory contains these files:
 | Comparison of the member's key-value hash with the hashes of the other voting members | After startup, then every 5 minutes |
 
 `--corrupt-check-time` and `--compact-hash-check-time`, with or without the `experimental-` prefix, set the interval
-between hash comparisons. An interval shorter than 30 s also applies to the background scan of file checksums. Unlike in
-etcd, 0 selects the default interval: the checks cannot be disabled.
+between hash comparisons. If you set less than 30 s, the background scan of file checksums also runs at that interval.
+Unlike in etcd, 0 selects the default interval: the checks cannot be disabled.
 
 With `--feature-gates InitialCorruptCheck=true` or `--experimental-initial-corrupt-check`, a starting member first
 compares its key-value hash with its peers' hashes. It rejects clients until the comparison finishes or times out. Peers
@@ -1705,8 +1710,8 @@ relist. If the cluster had other members and all of them are lost, also add `--f
 ## Limits
 
 - After a power failure, a member can mistake damage in its last batch of log entries for an incomplete write, and
-  discard that batch. This can happen if power fails within about 30 s of the write, before the log's new length is
-  saved to disk in the `log-end` file.
+  discard that batch. This can happen if power fails within about 30 s of the write. Until then, the new length of the
+  log might not be saved to disk (in the `log-end` file).
 - If the format version or encryption key name in a file header is damaged, startup fails and reports the version or key
   as unknown. Startup also fails if the `member` file is missing. In both cases, replace the member or restore a backup.
 - With `--wal-dir`, the data directory and the WAL directory each contain a `wal-id` file, which the background scan
@@ -1751,13 +1756,13 @@ a lease and is deleted when that lease expires.
 | `/nodes/<node>/desired/ingress/<namespace>.<name>` | An Ingress that the node serves, with its certificates and private keys | `ingress` | Node proxy |
 | `/nodes/<node>/actual/ingress` | Which Ingresses haproxy serves, and which parts of them were skipped | Node proxy | `ingress` |
 | `/nodes/<node>/actual/node` | The node's properties and resources | Node agent | `node-lifecycle` |
-| `/nodes/<node>/actual/proxy` | Leased: the proxy's mode and errors, its repairs of kernel rules, and the last store revision that it acknowledged | Node proxy | `drain`, `node-lifecycle` |
+| `/nodes/<node>/actual/proxy` | Leased: the proxy's mode and errors, how often it restored modified kernel rules, and a store revision up to which it has applied all changes | Node proxy | `drain`, `node-lifecycle` |
 | `/nodes/<node>/actual/balancer` | Leased: the node's networks and the load balancer addresses that it announces | Node proxy | `load-balancer` |
 | `/nodes/<node>/heartbeat` | Leased and empty: the key exists while the node agent is running | Node agent | `node-lifecycle` |
 
-The store allows the controller manager to delete the status keys under `/nodes/<node>/actual/`, but not to create or
-update them. The controller manager also cannot create or update `/nodes/<node>/heartbeat`. Store members that run an
-earlier Keelson release do not enforce these restrictions.
+Each node reports its status in the keys under `/nodes/<node>/actual/`. The controller manager can delete these keys,
+but cannot create or update them. The controller manager also cannot create or update `/nodes/<node>/heartbeat`. Store
+members that run an earlier Keelson release do not enforce these restrictions.
 
 ## Networking
 
@@ -1766,14 +1771,14 @@ earlier Keelson release do not enforce these restrictions.
 | `/network/services/<namespace>/<name>` | A Service's addresses, ports and policies | `network` | Node proxies, DNS servers |
 | `/network/endpoints/<namespace>/<service>/<slice>` | The endpoints of an EndpointSlice that are ready, or terminating but still serving | `network` | Node proxies, DNS servers, `drain` |
 | `/network/nodes/<node>` | A node's address, pod CIDR and zone | `network` | Node proxies |
-| `/network/drains/<uid>` | Empty: marks a pod that is being deleted. The pod is stopped once the proxies acknowledge this key's revision | `drain` | Node proxies |
+| `/network/drains/<uid>` | Empty: marks a pod that is being deleted. The pod is stopped once the proxies have applied all changes up to this key's revision | `drain` | Node proxies |
 | `/network/policy/{policies,pods,namespaces}/…` | NetworkPolicy specs, and the labels, addresses and named ports that policies can select. Present only while a NetworkPolicy exists | `network-policy` | Node agents |
 | `/network/balancers/<address>` | JSON: the Service that has this load balancer address, and the nodes that announce it | `load-balancer` | Node proxies |
 | `/allocations/balancer/<uid>` | The last cloud provider call for a Service's load balancer, and its result | `load-balancer` | `load-balancer` |
 
-The `network` reconciler (controller) writes its values in a compact binary format, because every node reads all of
-them. These values contain only information that `kubectl get services,endpointslices,nodes` also shows. The reconciler
-rewrites deleted or damaged values.
+The `network` reconciler (controller) stores Services, endpoints and node addresses in a compact binary format, because
+every node reads them all. These values contain only information that `kubectl get services,endpointslices,nodes` also
+shows. The reconciler rewrites deleted or damaged values.
 
 On a terminal or with `--pretty`, `keelson store get` and `keelson store watch` print the binary values under
 `/network/` as JSON. Other values that contain control characters are quoted. If the output is a pipe, both commands
@@ -1924,8 +1929,8 @@ web.yaml:6:3: Deployment.apps "web" is invalid: spec.replicas: Invalid value: -1
 
 - `-f` accepts files, directories (recursively with `-R`), comma-separated lists, URLs, and `-` for standard input.
   `-k DIR` builds a kustomization, and requires kubectl or kustomize.
-- Dependencies are applied first: namespaces, CustomResourceDefinitions, classes (such as StorageClasses), service
-  accounts, ConfigMaps and Secrets.
+- Objects that other objects depend on are applied first: namespaces, CustomResourceDefinitions, classes (such as
+  StorageClasses), service accounts, ConfigMaps and Secrets.
 - Changes are merged as in kubectl's client-side apply, so fields that other clients set are preserved.
 - Custom resources can be applied together with their definitions. Use kubectl for a custom resource that needs a
   conversion webhook.
@@ -2019,7 +2024,7 @@ prevent a pod from succeeding.
 | `CreateContainerError` | The pod supervisor (the process that runs the pod's containers) cannot run, for example because the disk is full. |
 | `CrashLoopBackOff` | The container exited again soon after a restart, or failed to start, for example because of a mistyped command. |
 
-If the restart policy does not allow a restart, a container that fails to start has the reason `StartError`.
+If a container fails to start and its restart policy prevents a retry, it terminates with the reason `StartError`.
 
 ## Restarts and back-off
 
@@ -2036,11 +2041,10 @@ A container without a readiness probe becomes ready after 1 second, or earlier i
 example, waiting for a connection). Unlike in Kubernetes:
 
 - A container that exits immediately is never reported as ready.
-- If a container exits within 5 seconds and restarts, it is not ready until the new run has lasted longer than the
-  previous run.
+- If a container exits within 5 seconds of starting, it must run longer than it did last time to become ready again.
 
-`kubectl run -i` waits for its pod to be ready. Keelson therefore marks such a pod ready as soon as it runs, as
-Kubernetes does.
+A pod created by `kubectl run -i` without `--restart` is ready as soon as it runs, as in Kubernetes, so that kubectl can
+attach to it.
 
 Until a readiness probe succeeds for the first time, it runs every second. If a probe's command does not exist, the node
 records an event and counts the probe as neither a success nor a failure, as the kubelet does.
@@ -2060,9 +2064,9 @@ accepted.
 | No proxy is running, no Service selects the pod, or the pod is force-deleted | None |
 | The pod's Services are headless or set `publishNotReadyAddresses` | None |
 
-A Service proxy that has been unresponsive for 10 seconds no longer delays pod termination. Neither do third-party
-ingress controllers and load balancers that watch EndpointSlices directly. If a Service has no ready pod left, a
-terminating pod receives connections until it exits.
+A Service proxy that has been unresponsive for 10 seconds no longer delays pod termination. The node never waits for
+third-party ingress controllers or load balancers that watch EndpointSlices directly. If a Service has no ready pod
+left, a terminating pod receives connections until it exits.
 
 ## Update a running pod
 
@@ -2079,8 +2083,8 @@ If the node does not have enough resources for a resize, the pod gets the `PodRe
 
 A pod with the image `none` or with `runtimeClassName: process` runs its commands directly on the host, without a
 container, **as the node agent's user and without isolation**. On a node started with `--runtime process`, this is the
-default for all pods. To get a container on such a node, use a RuntimeClass with the handler `runc`. Unless the
-namespace or node forbids host processes, anyone who can create pods can run commands on the host. See
+default for all pods. To get a container on such a node, use a RuntimeClass with the handler `runc`. Anyone who can
+create pods can run commands on the host, unless you disable host processes for the namespace or node. See
 `keelson help pod-security`.
 
 Pods that run as host processes share the host's files, network, IP address and users. They support init containers,
@@ -2089,7 +2093,7 @@ and Secrets. They differ from container pods as follows:
 
 - Fields that need a container, such as volumes and `securityContext`, are rejected. The error names the field.
 - The processes get no service account token, Service environment variables or termination messages.
-- Environment variables keep the values that they had at the first start.
+- Environment variables are not updated when a process restarts.
 - A missing ConfigMap or Secret prevents all of the pod's processes from starting.
 - Changing resource limits restarts the processes, but changing the image does not.
 - Init containers do not run again after a reboot.
@@ -2163,8 +2167,8 @@ mounts. It requires `hostUsers: false` and the `SETUID` capability.
 
 ## Resource requests and limits
 
-The cgroup of a container is `/keelson/pod-UID-*/container-NAME`. For the pod's cgroup, Keelson adds up the requests and
-limits of containers that run at the same time. It uses the highest sum, plus the pod's `overhead`.
+The cgroup of a container is `/keelson/pod-UID-*/container-NAME`. The pod's cgroup gets the highest total request of any
+containers that run at the same time, plus the pod's `overhead`. Its limits are calculated in the same way.
 
 | Field | cgroup v1 and hybrid | cgroup v2 |
 |---|---|---|
@@ -2200,11 +2204,12 @@ running, the output of that process is discarded.
   Keelson inside a container on a cgroup v2 host, that container's root cgroup must contain no processes.
 - An HTTP probe must receive the entire response, up to 16 MiB, within its timeout.
 - After `$(VAR)` references are expanded, each environment variable or argument must be smaller than 128 KiB. All
-  variables and arguments of a container are limited to 2 MiB in total. In a pod with more than eight containers, this
-  total is 16 MiB divided by the number of containers. A container that exceeds a limit waits with
+  variables and arguments of a container are limited to 2 MiB in total. In a pod with more than eight containers, the
+  limit per container is 16 MiB divided by the number of containers. A container that exceeds a limit waits with
   `CreateContainerConfigError`.
-- A pod can have up to 256 containers, 256 init containers, 1,024 volumes, and 1,024 ConfigMaps and Secrets. The pod's
-  files from ConfigMaps, Secrets and the downward API are limited to 64 MiB in total.
+- A pod can have up to 256 containers, 256 init containers and 1,024 volumes. Its volumes can reference a total of 1,024
+  ConfigMaps, Secrets and tokens. The pod's files from ConfigMaps, Secrets and the downward API are limited to 64 MiB in
+  total.
 - An image can have up to 200 layers.
 - Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container.
 - `resources.claims` and huge pages are rejected. Extended resources count toward node capacity, but no devices are
@@ -2250,9 +2255,9 @@ API servers can use that port. If the client or container reads slowly, the send
 - **Permissions.** You need the verb `create` on `pods/exec`, `pods/attach` or `pods/portforward`. A WebSocket client
   also needs `get`. The `edit` and `admin` roles include these permissions. `kubectl debug` also needs `patch` on
   `pods/ephemeralcontainers`, which those roles do not include.
-- **Forwarded ports** are on the pod's loopback interface: Keelson tries 127.0.0.1, then ::1. For a pod with
-  `hostNetwork` or the RuntimeClass `process`, Keelson uses the host's loopback interface. At least one container of the
-  pod must be running.
+- **Forwarded ports** are on the pod's loopback interface: Keelson tries 127.0.0.1, then ::1. If the pod uses
+  `hostNetwork` or runs directly on the host (RuntimeClass `process`), Keelson uses the host's loopback interface. At
+  least one container of the pod must be running.
 
 | Transport | Protocols for exec and attach | Protocols for port-forward |
 |---|---|---|
@@ -2279,7 +2284,8 @@ While `kubectl proxy` is running, a browser can open the same path at `http://12
   signed it.
 - Redirects, and links in HTML pages of up to 4 MiB, are rewritten to use the proxy.
 - The API server connects directly to the pod's IPv4 address, so the API server's host needs a route to the pod.
-  `keelson up` creates that route. Loopback and link-local addresses are rejected. A request body can be at most 3 MiB.
+  `keelson up` creates that route. The API server refuses to connect to a loopback or link-local pod IP. A request body
+  can be at most 3 MiB.
 - The `proxy` subresource of a node serves only the node's metrics (`keelson help top`).
 - The `proxy` subresource of a Service forwards only to pods. To forward a Service's requests to a program on a host
   instead, create the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`. Use the Service's port name as the
@@ -2330,8 +2336,8 @@ keelson image rm nginx
 - `pull` expands short names as Docker does: `nginx` means `docker.io/library/nginx:latest`.
 - `build` copies programs from this host into the image's `/usr/bin`. It adds the libraries that `ldd` lists, a few files
   in `/etc`, and the links for busybox commands. It does not add data files or script interpreters.
-- `load` accepts OCI archives and `docker save` archives, either uncompressed or compressed with gzip or zstd. Use
-  `--name` for an image that has no name.
+- `load` accepts OCI archives and `docker save` archives, either uncompressed or compressed with gzip or zstd. If the
+  archive does not name the image, set a name with `--name`.
 - `save` writes one file that is valid as both an OCI archive and a `docker save` archive.
 - `push` copies an image to the registry of a running cluster. See `keelson help registry`.
 - `rm` accepts a name or an image ID. It does not remove an image that a pod is using.
@@ -2360,15 +2366,16 @@ stall-timeout: 60s
 A download fails if the server sends no data for `stall-timeout` (default 60s, at most 1h).
 
 The node tries the mirrors in order, and then the registry itself. With `disable-default-registry-endpoint`, the node
-tries only the mirrors, unless the registry has none. If a pull fails, the error includes the result from each endpoint.
-Plain HTTP is used only for an `http://` endpoint, and for a registry on localhost after HTTPS has failed.
+contacts the registry itself only if no mirrors are configured for it. If a pull fails, the error includes the result
+from each endpoint. Plain HTTP is used only for an `http://` endpoint, and for a registry on localhost after HTTPS has
+failed.
 
 ### Image pull secrets
 
 The node matches a pod's `imagePullSecrets` against both the image name and the mirror name, using the kubelet's rules.
 The pod's credentials for a registry are therefore also sent to that registry's mirrors. The node tries these secrets
-before the credentials in `registries.yaml`. If a cached image was pulled with a secret, other pods need the same secret
-or other valid credentials to use it.
+before the credentials in `registries.yaml`. If a cached image was pulled with a secret, another pod can use the image
+only with the same secret or with credentials that the registry accepts.
 
 ## Image pulls
 
@@ -2380,7 +2387,7 @@ killed. A failed pull is reported in the pod's status as `ErrImagePull`, and is 
 
 Each layer is stored in both compressed and unpacked form, and is shared by all images that contain it. When disk usage
 reaches 85%, the node removes the least recently used images until usage falls to 80%. Images that a pod used within the
-last two minutes are kept. Built and loaded images are not garbage collected while they have a tag.
+last two minutes are kept. Images from `keelson image build` or `load` are not garbage collected while they have a tag.
 
 ## Limits
 
@@ -2391,7 +2398,7 @@ last two minutes are kept. Built and loaded images are not garbage collected whi
 - The `urls` field of a layer is ignored.
 - Bytes in a file name that are not valid UTF-8 are replaced with U+FFFD.
 - If a layer contains files in a directory but no entry for the directory itself, the directory is owned by root and has
-  mode 755. If a lower layer has a symbolic link at that path, the container sees the directory instead.
+  mode 755. Such a directory also hides a symbolic link at the same path in a lower layer.
 - Each layer is unpacked separately for overlayfs. If a layer deletes a file that no lower layer contains, the whiteout
   (deletion marker) can appear in directory listings. An opaque whiteout in the root directory has no effect.
 - A container's image can have up to 200 distinct layers.
@@ -2439,7 +2446,8 @@ RuntimeClass `process` run directly on the host, without containers, and cannot 
 | `persistentVolumeClaim` | Data that outlives the pod. See `keelson help storage`. | `readOnly` |
 | `ephemeral` | A PersistentVolumeClaim (PVC) named `<pod>-<volume>`, created and deleted with the pod | `volumeClaimTemplate` |
 
-If an object, key, PVC or host path is missing, the pod waits, and `kubectl describe pod` shows which one is missing.
+A pod waits to start if a volume requires a missing ConfigMap, Secret, data key, PVC or host path.
+`kubectl describe pod` shows what is missing.
 
 ## ConfigMap and Secret updates
 
@@ -2448,8 +2456,8 @@ never on the node's disk. When the source changes, the node updates all files in
 `..data` symbolic link. A file mounted with `subPath` does not change while the container runs. If a required ConfigMap
 or Secret is deleted, the volume keeps its files.
 
-Environment variables never change in a running container. With the following annotation, a Deployment performs a
-rolling restart whenever a ConfigMap or Secret in `env` or `envFrom` is re-created or gets new data:
+Environment variables never change in a running container. A Deployment can start a rolling restart when a ConfigMap or
+Secret in `env` or `envFrom` is re-created or gets new data. To enable this, run:
 
 ```sh
 kubectl annotate deployment web keelson.dev/restart-on-change=true
@@ -2554,8 +2562,8 @@ default). A new volume is empty and writable by all users. File system metadata 
 has room for about 957 MiB of files. `keelson down` unmounts volumes and keeps their data, and `keelson down --purge`
 deletes the data.
 
-Because the space is reserved, writes to the volume succeed even if the node's disk is full. Keelson instead creates the
-volume as a plain directory, as k3s does, in these cases:
+Because the space is reserved, writes to the volume succeed even if the node's disk is full. In the following cases,
+Keelson reserves no space and creates the volume as a plain directory, as k3s does:
 
 - If the volume would use more than half of the free disk space.
 - If the free disk space would drop below 1 GiB or 10% of the disk size, whichever is smaller.
@@ -2574,8 +2582,8 @@ checks the file system and mounts it again.
 
 The file that contains a volume can be sparse, for example after `fstrim` or because an earlier Keelson release created
 it. The node agent reserves disk space for the unallocated parts of a sparse file. If the disk is too full or uses
-copy-on-write, the reservation fails and the PVC gets `VolumeConditionAbnormal` events. If the disk also has less than 8
-GiB free, the volume is mounted with `sync`, so that applications get an error when a write fails.
+copy-on-write, the reservation fails and the PVC gets `VolumeConditionAbnormal` events. If the reservation fails and
+less than 8 GiB is free, the volume is mounted with `sync`, so that applications get an error when a write fails.
 
 ## Resize a volume
 
@@ -2584,8 +2592,8 @@ Lowering the request afterward does not shrink the volume.
 
 Resizing a mounted file system requires `CAP_SYS_RESOURCE`. If the kernel rejects the online resize, the PVC has the
 condition `FileSystemResizePending` until no pod is using the volume. For a StatefulSet, run `kubectl rollout restart`
-to release the volume briefly. The node agent then copies the volume and expands the copy. After the copy, at least 5%
-of the disk must still be free.
+to release the volume briefly. The node agent then copies the volume and expands the copy. The resize fails if the copy
+would leave less than 5% of the disk free.
 
 ## Delete a volume
 
@@ -2594,11 +2602,11 @@ of the disk must still be free.
 | The PVC | The PersistentVolume and its data are deleted | The PersistentVolume becomes `Released` and keeps its data |
 | The released PersistentVolume | Not applicable | The data stays on disk, and you can create a `local` PersistentVolume for its path |
 
-To reuse a `Released` volume, remove its `claimRef` and set `volumeName` in a new PVC. To delete the volume and its
-data, change its reclaim policy to `Delete`.
+To reuse a `Released` volume, remove its `claimRef` and create a PVC with `volumeName` set to the volume's name. To
+delete the volume and its data, change its reclaim policy to `Delete`.
 
 If a node is permanently lost, delete the Node, the PVC and the pod, so that the workload can start on another node. If
-the lost node ever reconnects, it deletes the old data.
+the lost node ever reconnects, it deletes the volume's data.
 
 ## Static PersistentVolumes
 
@@ -2617,8 +2625,8 @@ your PersistentVolume becomes `Failed` when its PVC is deleted.
 ## Volumes without a claim
 
 A node keeps a volume's data even if its PersistentVolume and PVC are missing, for example after you restore an older
-backup. To recover the data, create a PersistentVolume for the volume's path, and reference it in a PVC's `volumeName`.
-If the node was renamed, first move the volume's directory to `nodes/NEW_NAME/volumes/`.
+backup. To recover the data, create a PersistentVolume for the volume's path, and set a PVC's `volumeName` to the name
+of that PersistentVolume. If the node was renamed, first move the volume's directory to `nodes/NEW_NAME/volumes/`.
 
 ```yaml
 apiVersion: v1
@@ -2666,8 +2674,8 @@ Keelson removes a pod from its Services before it sends the stop signal. No conn
 pod is ready and the stopping server finishes its accepted connections. Pods are stopped in this way during updates,
 rollbacks, scaling down, node drains and graceful node shutdowns.
 
-If you scale a Deployment during a rollout, each ReplicaSet grows to at most twice the new `replicas` value, even if
-`maxSurge` allows more.
+If you scale a Deployment during a rollout, no ReplicaSet is scaled up beyond twice the new `replicas` of the
+Deployment, even with a `maxSurge` above 100%.
 
 ## Annotations
 
@@ -2700,16 +2708,17 @@ kubectl rollout undo deployment/web
 
 With the annotation `keelson.dev/rollout-on-change`, Keelson creates an immutable copy, such as `settings-x7k2p`, of
 each ConfigMap and Secret that the pods use for environment variables or volumes. The pods read these copies. The pod
-template annotation `keelson.dev/configuration` lists the copies. The fields from your manifest are not changed. Adding
-or removing `rollout-on-change` replaces the pods once.
+template annotation `keelson.dev/configuration` lists the copies. The pod template still refers to the original
+ConfigMaps and Secrets by name. Adding or removing `rollout-on-change` replaces the pods once.
 
 1. When the data in a ConfigMap or Secret changes, one new pod, the canary, starts with the new data. All other pods
    keep the old data, even if they are replaced. With `maxSurge: 0`, one old pod is stopped to make room for the canary.
    The `Recreate` strategy has no canary.
-2. When the canary has been ready for `canary-seconds`, the rolling update continues normally.
+2. When the canary has been ready for 10 seconds (or the value of the `canary-seconds` annotation), the rolling update
+   continues normally.
 3. `kubectl rollout undo` or an automatic rollback switches back to the earlier copies, without a canary. Keelson never
-   modifies your original ConfigMap or Secret. After a rollback, applying that object again with the same data has no
-   effect. The next change to its data is rolled out as usual.
+   modifies your original ConfigMap or Secret. After a rollback, reapplying the ConfigMap or Secret with unchanged data
+   does not start a rollout. The next change to its data is rolled out as usual.
 
 Each change creates a revision. To combine changes, such as a new image and its configuration, into one revision, make
 them between `kubectl rollout pause` and `kubectl rollout resume`. A copy is deleted together with the last revision
@@ -2726,21 +2735,21 @@ with the reason. If the node agent crashes, a signal can be sent twice, but it i
 
 - Only pod readiness decides whether a canary or a rollout is healthy, so give the pods a readiness probe. As in
   Kubernetes, a crashing pod that becomes ready after each restart counts as progress and extends the progress deadline.
-  A crashing canary pod does not extend the deadline.
+  A crashing canary (the first pod that gets changed ConfigMap or Secret data) does not extend the deadline.
 - The ConfigMap and Secret copies that `rollout-on-change` creates count toward resource quotas. If a copy cannot be
   created, the Deployment still scales but does not roll out changes. Its `Progressing` condition shows the reason.
 - After you change a Secret, the copies that `rollout-on-change` made for earlier revisions still contain the old data.
-- Do not delete the copies that `rollout-on-change` creates. Automatic rollback does not return to a revision whose copy
-  is missing. If you return to that revision with `kubectl rollout undo`, Keelson uses the latest data and records a
-  `CopyLost` warning.
-- `rollout-on-change` does not copy `imagePullSecrets`. If a pod starts before its optional ConfigMap or Secret exists,
-  the pod later reads that object directly instead of an immutable copy.
-- `kubectl rollout undo` also restores the Deployment's annotations, including the annotations on this page. With
-  `rollout-on-change`, `kubectl replace` switches the Deployment to the latest ConfigMap and Secret data, even after a
-  rollback.
+- Do not delete the ConfigMap and Secret copies that `rollout-on-change` creates. Automatic rollback does not return to
+  a revision whose copy is missing. If you return to that revision with `kubectl rollout undo`, Keelson uses the latest
+  data and records a `CopyLost` warning.
+- `rollout-on-change` does not copy `imagePullSecrets`. An optional ConfigMap or Secret might not exist when a pod
+  starts. If you create it later, that pod uses the original object, not an immutable copy.
+- `kubectl rollout undo` also restores the Deployment's earlier annotations, including those that start with
+  `keelson.dev/`. With `rollout-on-change`, `kubectl replace` switches the Deployment to the latest ConfigMap and Secret
+  data, even after a rollback.
 - `signal-on-change` sends no signal for files that are mounted with `subPath` or copied by `rollout-on-change`, because
-  these files never change. In a `projected` volume that includes a ConfigMap or Secret, any file change, even a token
-  renewal, triggers the signal.
+  these files never change. If a `projected` volume includes a ConfigMap or Secret, a change to any of its files
+  triggers the signal, even a token renewal.
 - `signal-on-change` can terminate a process that has not yet installed a signal handler. A container's main process is
   normally PID 1, which ignores unhandled signals. With `shareProcessNamespace`, `hostPID` or the RuntimeClass
   `process`, the main process is not PID 1, so an unhandled `SIGHUP` terminates it.
@@ -2817,7 +2826,7 @@ are true:
 - The pod that blocks the update has never been ready.
 - The pod belongs to a revision that never finished rolling out, or that never had a ready pod.
 
-Keelson replaces all other unready pods in the normal update order, because they might be recovering their data.
+Any other unready pod might be recovering its data, so Keelson replaces it only in the normal update order.
 
 ## PVC retention
 
@@ -2826,8 +2835,8 @@ By default, PVCs are kept when their pods are removed. To change this, set `pers
 - `whenScaled: Delete` deletes the PVCs of pods that are removed by scaling down.
 - `whenDeleted: Delete` deletes the PVCs when the StatefulSet is deleted.
 
-A new pod waits while its previous PVC is being deleted. The retention policy does not apply to a PVC that is owned by
-another controller.
+If a pod's PVC is still being deleted, the pod is not recreated until the deletion finishes. The retention policy does
+not apply to a PVC that is owned by another controller.
 
 ## Unreachable nodes
 
@@ -2903,7 +2912,7 @@ If a helper container never exits, define it as a sidecar container: put it in `
 
 `kubectl delete job` also deletes the Job's pods. As in Kubernetes, a DELETE request without `propagationPolicy` keeps
 the pods. The finalizer `batch.kubernetes.io/job-tracking` keeps each pod until the Job has counted it. If the Job is
-deleted or no longer owns the pod, the finalizer is removed without waiting.
+deleted or no longer owns the pod, the finalizer is removed even if the pod has not been counted.
 
 ## CronJobs
 
@@ -2931,12 +2940,12 @@ A Job that you create with `kubectl create job --from` counts toward the history
   Kubernetes, the host's time zone is never used.
 - A CronJob starts at most one Job per minute, and its name can have at most 52 characters. In a schedule, Sunday is 0,
   not 7.
-- Unless `podReplacementPolicy` is `Failed`, a pod on an unreachable node can run at the same time as its replacement.
-  Regardless of `podReplacementPolicy`, the Job finishes only after the node reconnects, is deleted, or is marked out of
-  service. See `keelson help nodes`.
-- With `backoffLimitPerIndex`, the failure count of each completion index is stored in a pod annotation. A finalizer
-  therefore keeps a failed pod until its replacement is created, even while the Job is suspended.
-- When another controller manager becomes the leader, the back-off delay is reset, but the failure count is preserved.
+- A pod on an unreachable node might still be running when its replacement starts. To prevent this, set
+  `podReplacementPolicy: Failed`. With either policy, the Job finishes only after the node reconnects, is deleted, or is
+  marked out of service. See `keelson help nodes`.
+- With `backoffLimitPerIndex`, the failure count of each completion index is stored in a pod annotation. To preserve the
+  count, a finalizer keeps a failed pod until its replacement is created, even while the Job is suspended.
+- A controller manager failover resets a Job's back-off delay, but not its failure count.
 - The Kubernetes metrics `job_controller_*` and `cronjob_controller_*` are not available.
 
 """#),
@@ -2965,15 +2974,15 @@ To compare usage with resource requests, or to read the node agents' metrics end
 | Node | Usage of the entire host | `MemTotal` minus `MemAvailable` |
 
 The node agent (Keelson's equivalent of the kubelet) samples usage every 10 s and when it receives a metrics request. A
-pod has metrics after its containers have run for one second. If a pod runs directly on the host without a cgroup,
-Keelson reports the total usage of its running processes. A process that starts a new session (`setsid`) is not counted.
+pod has metrics after its containers have run for one second. For a pod that runs directly on the host without a cgroup,
+Keelson adds up the usage of the pod's running processes. A process that starts a new session (`setsid`) is not counted.
 
-Nodes that share a host each report the usage of the entire host. Metrics are not stored, so there is no history and you
-cannot watch them. The `view` ClusterRole can read metrics.
+If several nodes run on one host, each reports the usage of the entire host. Metrics are not stored, so there is no
+history and you cannot watch them. The `view` ClusterRole can read metrics.
 
-For each metrics request, the API server queries the relevant ready nodes, 32 at a time. It waits at most 5 s, and stops
-waiting if no node has responded for 2 s. If a node stops responding, the API server omits the node from the results
-after 10 s. Until then, it returns the node's last metrics if they are less than one minute old.
+For each metrics request, the API server queries the relevant ready nodes, 32 at a time. It stops waiting for responses
+after 5 s in total, or after 2 s without a response from any node. If a node stops responding, the API server omits the
+node from the results after 10 s. Until then, it returns the node's last metrics if they are less than one minute old.
 
 ## HorizontalPodAutoscaler
 
@@ -2986,13 +2995,13 @@ The controller calculates the replica count once per sync period and whenever th
 1. Each metric recommends `ceil(pods * usage / target)` replicas, or no change if usage is within `tolerance` of the
    target. A `Utilization` target requires a resource request in every container that the metric includes.
 2. When scaling up, the HPA assumes zero usage for pods that have no metrics or are still starting. When scaling down,
-   it ignores pods that are still starting, and assumes that pods without metrics are exactly at the target. For a
-   `Utilization` target below 100%, it assumes that they use 100% of their requests.
-3. The highest recommendation is used. If one metric cannot be read, the HPA can still scale up based on the other
-   metrics, but it does not scale down.
-4. The controller scales down only as far as the highest recommendation within the stabilization window.
-5. The policies in `behavior` limit the scaling rate. Without `behavior`, each scale-up is limited to twice the current
-   replica count or to 4 replicas, whichever is greater.
+   it ignores pods that are still starting, and assumes that pods without metrics are exactly at the target. If the
+   target is a `Utilization` below 100%, those pods are instead assumed to use 100% of their requests.
+3. The HPA uses the highest of the recommended replica counts. If one metric cannot be read, the HPA can still scale up
+   based on the other metrics, but it does not scale down.
+4. The HPA never scales down below the highest replica count recommended during the stabilization window.
+5. The policies in `behavior` limit the scaling rate. Without `behavior`, the new replica count is at most twice the
+   current count or 4, whichever is greater.
 
 A workload with 0 replicas is not scaled. If an HPA does not scale, its conditions in `kubectl describe hpa` show the
 reason. If the same warning recurs, the HPA records only one event.
@@ -3018,9 +3027,9 @@ A hollow node is a simulated node that runs no containers. To simulate usage, ad
 `keelson.dev/hollow-usage: cpu=250m,memory=64Mi` to a pod on a hollow node. Each running container of the pod reports
 these values, and you can change them at any time.
 
-To report usage, hollow nodes need an HTTPS port. `keelson up --nodes 0` creates a serving certificate that is valid for
-the node names `hollow-1` to `hollow-1000`. To start 100 hollow nodes, run the following command in the cluster's `pki`
-directory (by default, `/var/lib/keelson/pki` for root and `~/.keelson/pki` for other users):
+Hollow nodes report usage over HTTPS, so they need a port and a serving certificate. `keelson up --nodes 0` creates such
+a certificate for the node names `hollow-1` to `hollow-1000`. To start 100 hollow nodes, run the following command in
+the cluster's `pki` directory (by default, `/var/lib/keelson/pki` for root and `~/.keelson/pki` for other users):
 
 ```sh
 keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key clients/root.key \
@@ -3030,9 +3039,9 @@ keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key 
 ## Limits
 
 - The metric types `Pods`, `Object` and `External` are not supported. An HPA that uses them reports an error.
-- Recent recommendations are kept only in memory. When another controller manager becomes the leader, the HPA waits a
-  full stabilization window before scaling down. Scaling before the leader change no longer counts toward the rate
-  limits in `behavior`.
+- The controller manager keeps each HPA's scaling history only in memory, so a newly elected leader starts with no
+  history. The new leader waits a full stabilization window before it scales down. It does not know how many replicas
+  the previous leader added or removed, so the HPA can temporarily scale faster than the policies in `behavior` allow.
 - As in Kubernetes, an HPA includes every pod that matches the workload's selector, regardless of the pod's owner. A
   matching pod without a resource request prevents scaling by `Utilization`, even after it completes. Therefore, give
   Job pods different labels.
@@ -3101,8 +3110,8 @@ Unlike in Kubernetes, preemption respects PodDisruptionBudgets. If a budget prot
 stays `Pending` and its `PodScheduled` condition explains why. Only pods in the PriorityClasses
 `system-cluster-critical` and `system-node-critical` can violate a budget.
 
-A pod does not preempt any pods on a node where it needs a lower-priority pod to satisfy its required pod affinity. The
-scheduler never evicts pods from one node to make a pod fit on another node.
+If only lower-priority pods on a node satisfy the pending pod's required pod affinity, the scheduler preempts no pods on
+that node. The scheduler never evicts pods from one node to make a pod fit on another node.
 
 ## Pod groups (gang scheduling)
 
@@ -3164,22 +3173,22 @@ If you set a bin-packing strategy such as `MostAllocated` for `NodeResourcesFit`
 You can run a second scheduler with no `default-scheduler` profile. It elects its leader separately, so both schedulers
 are active.
 
-When it schedules many identical pods, the scheduler ignores `percentageOfNodesToScore` and chooses the best of all
-nodes, unless the pods' placement depends on other pods. Even so, the scheduling time per pod does not grow with the
-number of nodes.
+For many identical pods, the scheduler ignores `percentageOfNodesToScore` and chooses the best of all nodes. The time
+per pod does not grow with the number of nodes. This optimization does not apply if placement depends on other pods, as
+with anti-affinity.
 
 ## Limits
 
 - Dynamic resource allocation is not supported: a pod with `resourceClaims` stays `Pending` with an explanatory message.
 - Scheduler extenders and per-node volume limits are not supported.
 - `matchLabelKeys` in a pod affinity term uses the pod's current labels. Unlike Kubernetes, Keelson does not add the
-  label values to the term's selector, so you can apply the same manifest again.
+  label values to the term's `labelSelector`. The selector still matches your manifest, so you can reapply the manifest.
 - PodGroup objects and the label `scheduling.x-k8s.io/pod-group` are ignored.
 - The pods of a group are bound to nodes in separate writes. If a node is removed between writes, only part of the group
   starts. The remaining pods are scheduled when they fit.
-- Two schedulers with different profiles do not coordinate. If both fill the same node at the same time, the node
-  rejects the pod that does not fit.
-- Bin packing schedules the largest pending pods first, so it can be less efficient if you create pods one at a time.
+- Two schedulers with different profiles do not coordinate. If both assign a pod to the same node at once and only one
+  pod fits, the node rejects the other.
+- Bin packing can use more nodes if you create pods one at a time, because the scheduler cannot place the largest first.
 
 """#),
   ManualPage(topic: "custom-resources", aliases: ["aggregation"], chapter: "Workloads", title: "Custom resources and API extensions", text: #"""
@@ -3272,13 +3281,13 @@ conflicts with other CRDs.
 
 ## Differences from Kubernetes 1.33
 
-- A new CRD reserves none of the names in its `spec.names` until all of them are available. If two new CRDs request the
-  same name, the older CRD is established.
+- If any name in a new CRD's `spec.names` is already in use, the CRD does not reserve its other names. If two new CRDs
+  request the same name, the older CRD is established.
 - If the `caBundle` of a conversion webhook contains no valid certificate, the CRD is still established, and only
   conversions fail. An update that replaces a valid `caBundle` with an invalid one is rejected.
 - You can list and delete objects that are still stored in a removed version. Keelson reads them as if they were stored
   in the current storage version.
-- A server-side apply request that does not match the schema fails with status 400 instead of 500. A protobuf request body
+- If an object does not match the schema, server-side apply returns status 400 instead of 500. A protobuf request body
   fails with status 415.
 - Server-side apply detects conflicts by field path, without version conversion. If a conversion webhook moves a field
   to a different path, conflicts on that field between different versions go undetected.
@@ -3348,13 +3357,13 @@ legacy discovery and in `/openapi/v3`.
 ## Limits
 
 - A custom resource is rejected if checking its `pattern`, `allOf`, `anyOf` and `oneOf` constraints takes more than 50
-  million steps. A step is one regular expression instruction or one byte of a value.
+  million steps. Running one instruction of a regular expression, or reading one byte of a value, counts as a step.
 - CEL validation is limited to one million rule evaluations for each object. Regular expressions run in linear time.
-- `kubectl get` shows at most 100 additional printer columns. Each row is limited to about 16 times the size of its
-  object, with each JSONPath evaluation step counted as one byte. Cells beyond that limit are empty.
+- `kubectl get` shows at most 100 additional printer columns. If a row grows to about 16 times the size of its object,
+  the remaining cells are empty. Each JSONPath evaluation step adds one byte to the row's calculated size.
 - If the APIService `v1beta1.metrics.k8s.io` refers to a Service, such as metrics-server, that Service replaces the
-  built-in metrics API. An APIService for any other built-in API group cannot replace that group; `spec.service` is
-  ignored.
+  built-in metrics API. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
+  APIServices.
 - HorizontalPodAutoscalers do not query extension API servers for custom or external metrics (`keelson help autoscaling`).
 - `/openapi/v2` does not include the APIs of extension API servers.
 - Objects of an extension API server are not deleted when their namespace or owner is deleted.
@@ -3410,7 +3419,7 @@ host   vethkp...  169.254.1.1/32    10.244.0.2 dev vethkp...
 - Pod IPs are allocated from the node's range in round-robin order, so a released IP is not reused immediately. Two
   nodes on one host never allocate the same IP, even if they have the same pod range.
 - A crash of the node agent cannot leak a pod IP or cause it to be allocated twice.
-- The pod, Service and node ranges must not overlap each other or any network of the host.
+- The IP ranges for pods, Services and nodes must not overlap each other or any network of the host.
 - Traffic between pods keeps its source IP, and a pod cannot spoof another source IP. Traffic that leaves the cluster is
   masqueraded with the host's IP.
 - A pod sees the source IP 169.254.1.1 for connections from its host, and the node IP for connections from another node.
@@ -3449,9 +3458,9 @@ use `--agent-flag`, for example `--agent-flag cni-conf-dir=/etc/cni/net.d`.
   They remain after the proxy exits, until you run `keelson proxy --cleanup`. A route that you add for the same range
   takes precedence.
 - Packets for unallocated pod IPs are rejected instead of being sent to the default gateway.
-- The proxy cannot add a route to a node on another subnet without VXLAN. It also adds no route to a new node whose pod
-  range overlaps that of a node on another host, so give each node its own `--pod-cidr`. The proxy's log and
-  `keelson status` report missing routes.
+- Routes to nodes on other subnets require VXLAN. Give each node its own `--pod-cidr`: if the pod ranges of nodes on
+  different hosts overlap, the proxy adds no route to the new node. The proxy's log and `keelson status` report missing
+  routes.
 - `spec.podCIDR` is immutable. If you restart a node agent with a different `--pod-cidr`, the new range is stored in the
   Node annotation `keelson.dev/pod-cidr`. Keelson then uses the annotation instead of `spec.podCIDR`.
 
@@ -3475,7 +3484,7 @@ capability `ipRanges`). For example:
 ```
 
 - With the `bridge` plugin, also enable the options `isGateway` and `hairpinMode`, and run `modprobe br_netfilter`. The
-  node agent sets the sysctl `bridge-nf-call-iptables`.
+  node agent enables the sysctl `bridge-nf-call-iptables`.
 - Configure the MTU and masquerading in the plugins. With the plugin option `ipMasq`, pods on other nodes see the node's
   IP instead of the sending pod's IP.
 - If the plugins set up routing between nodes, start the proxy with `--pod-routes=false`.
@@ -3506,9 +3515,8 @@ capability `ipRanges`). For example:
 - Keelson enables `net.ipv4.ip_forward`, and `keelson down` does not disable it.
 - If a firewall drops forwarded packets, as Docker and ufw do, pods can reach only their own host. Allow pod traffic with
   `iptables -I FORWARD -i vethkp+ -j ACCEPT` and `iptables -I FORWARD -o vethkp+ -j ACCEPT`.
-- `nft flush ruleset` disables masquerading and host ports. It also removes the rules that prevent pods with host ports
-  from reaching the host's loopback addresses. The node agent recreates deleted tables within 10 s, but does not revert
-  edits to individual rules.
+- `nft flush ruleset` disables masquerading and host ports. It also lets pods with host ports reach the host's loopback
+  addresses. The node agent recreates deleted tables within 10 s, but does not revert edits to individual rules.
 - If two nodes share a host and their pods use the same `hostPort`, only one of the pods receives the traffic.
 
 ## In this chapter
@@ -3582,15 +3590,16 @@ immediately. A deleted pod receives SIGTERM only after the proxies have stopped 
 kubectl annotate service web keelson.dev/weights='track: stable=95, canary=5'
 ```
 
-This annotation groups the pods by their `track` label. A group's weight (0 to 100) determines its share of new
-connections and Ingress requests, regardless of its pod count. In nftables mode, each node changes all weights
-atomically. To shift the weights in automated steps, see `keelson help canaries`.
+In this example, the `keelson.dev/weights` annotation groups the pods by their `track` label. A group's weight (0 to
+100) determines its share of new connections and Ingress requests, regardless of its pod count. In nftables mode, each
+node changes all weights atomically. To shift the weights in automated steps, see `keelson help canaries`.
 
 - If a group has no ready pods, its traffic goes to the other groups. Groups with weight 0 receive traffic only if no
   other pod is ready.
 - With a `Local` traffic policy, each node applies the weights only to its own ready pods.
 - `trafficDistribution` does not change the weights. It prefers nearby pods only within each weighted group of pods.
-- If the annotation does not list a pod's label value, the pod gets the share of traffic it would get without weights.
+- A pod that is in none of the weighted groups gets its usual share of traffic: for example, 10% if the Service has ten
+  ready pods.
 - With session affinity, a client keeps using the same pod until that pod's share of traffic drops to zero.
 - Weights are ignored by headless Services, by other programs that read EndpointSlices, and by nodes that run a Keelson
   release without this feature.
@@ -3633,23 +3642,24 @@ applied each version. If the new file is empty or invalid, the proxy keeps the p
 ## Limits
 
 - With a `Local` traffic policy, a node without local endpoints refuses connections, whereas kube-proxy drops the
-  packets. On node ports, `externalTrafficPolicy: Local` also applies to connections from pods and nodes.
+  packets. With `externalTrafficPolicy: Local`, a node port forwards only to local endpoints, even if the client is a
+  pod or node.
 - On an external IP with `externalTrafficPolicy: Local`, a node without local endpoints drops packets from other
   machines. Connections from the node itself and its pods go to any endpoint.
 - If a machine on the nodes' network routes the Service range to a node, that machine can reach cluster IPs. In IPVS
   mode, nodes also reply to ARP requests for cluster IPs, unless `net.ipv4.conf.all.arp_ignore` is 1.
 - Any user who can set `externalIPs` can intercept the cluster's traffic to those addresses. External IPs inside the pod
   range or the Service range are ignored.
-- If two Services use the same address and port, a node port takes precedence. If neither port is a node port, the older
-  Service receives the traffic.
+- If two Services use the same address and port, the Service that uses it as a node port receives the traffic. If
+  neither does, the older Service receives the traffic.
 - On each node, one Service can have up to 50,000 combinations of IP address and port, 250,000 endpoints, and 5,000
-  source ranges. An endpoint of a Service with two addresses and one port counts twice: once per combination of address
-  and port. The proxy ignores excess entries and reports a warning.
+  source ranges. Each endpoint counts once per combination: for example, twice if the Service has two IP addresses and
+  one port. The proxy ignores excess entries and reports a warning.
 - In nftables mode, all Services together are limited to 190,000 combinations of IP address and port, and to 750,000
   endpoints. Use a ResourceQuota to limit the number of Services.
 - Topology hints and the `topology-mode` annotation are ignored. Use `trafficDistribution` instead.
-- If you remove an external IP while the proxy is not running, existing UDP flows to that IP keep their endpoint until
-  they become idle.
+- If you remove an external IP while the proxy is not running, existing UDP flows to that IP still reach the same pod
+  until they become idle.
 
 """#),
   ManualPage(topic: "proxy", aliases: ["ipvs", "nftables"], chapter: "Networking", title: "Proxy modes: IPVS and nftables", text: #"""
@@ -3673,8 +3683,8 @@ If the kernel does not load IPVS on demand, run `modprobe ip_vs` first.
 
 Kubernetes has deprecated the IPVS mode of kube-proxy. That mode needed its own firewall rules, because IPVS cannot
 reject or masquerade connections. Those rules lacked the features and fixes of kube-proxy's other modes. In Keelson,
-IPVS only selects the endpoint. Keelson's two modes share their firewall rules, the code that tracks Services, and
-tests, so IPVS mode needs little maintenance. IPVS also provides features that nftables lacks: least-connection
+IPVS only selects the endpoint. Keelson's IPVS mode needs little maintenance, because it shares its firewall rules,
+Service tracking code and tests with nftables mode. IPVS also provides features that nftables lacks: least-connection
 scheduling, consistent hashing and per-endpoint statistics.
 
 ### Load balancing algorithms (schedulers)
@@ -3691,8 +3701,8 @@ Algorithms that count connections see only those that the local node forwarded. 
 weight always uses `wrr`.
 
 Changing the scheduler does not break open connections, but the kernel can briefly refuse new ones. If your cluster uses
-`rr`, run `keelson up --ipvs-scheduler wrr` once before you use canary rollouts. Otherwise, every canary rollout
-switches its Service from `rr` to `wrr` to split traffic by weight.
+`rr`, run `keelson up --ipvs-scheduler wrr` once before you use canary rollouts. Otherwise, every canary rollout can
+cause refused connections, because it switches its Service to `wrr` to split traffic by weight.
 
 ### Connection draining
 
@@ -3708,9 +3718,9 @@ Restarting the proxy resets the 15-minute timer. UDP endpoints are deleted immed
 | `nft list table ip keelson-ipvs` | Rules that reject connections, masquerade clients and block access to the host's ports through Service IPs |
 | `ip rule` | One routing rule per Service port on an external IP; the IP's other ports and ARP are unaffected |
 
-The proxy does not modify the virtual services of other programs, such as keepalived. The exceptions are virtual
-services that are in the Service IP range, use a Service's address and port, or are marked `flag-3` in `ipvsadm`. The
-proxy overwrites or deletes these.
+The proxy does not modify the virtual services of other programs, such as keepalived. However, it overwrites or deletes
+any virtual service that is in the Service IP range or uses a Service's address and port. It does the same if the
+virtual service has the IPVS flag that marks Keelson's own entries (`flag-3` in `ipvsadm`).
 
 Under `net.ipv4.vs`, the proxy sets `conntrack`, `expire_nodest_conn` and `expire_quiescent_template` to 1. It sets
 `conn_reuse_mode` to 1 on Linux 5.9 or later, and to 0 on older kernels. These sysctls also affect other programs that use
@@ -3728,9 +3738,9 @@ nft list map ip keelson-services endpoints
     10.96.0.20 . tcp . 80 . 1 : 10.244.1.7 . 8080
 ```
 
-A frontend is one combination of a Service's address, protocol and port. The `endpoints` map has numbered entries for
-each frontend, and each entry contains one endpoint. A new connection uses a random entry. An endpoint normally has one
-entry. If the Service splits its traffic by weight, each endpoint has about 20 entries on average.
+A frontend is one combination of a Service's address, protocol and port. Each entry in the `endpoints` map assigns one
+endpoint to a frontend and an index (0, 1, and so on). A new connection uses a random entry. An endpoint normally has
+one entry. If the Service splits its traffic by weight, each endpoint has about 20 entries on average.
 
 | Set or map | Contents |
 |---|---|
@@ -3755,8 +3765,8 @@ mode, these rules are in the table `keelson-ipvs`.
 - Session affinity is preserved when the proxy restarts and when other endpoints change.
 - The proxy does not set packet or connection marks, and does not modify other tables. If a Service and a pod's
   `hostPort` use the same address and port, the Service receives the traffic.
-- Whenever nftables rules change, the proxy checks its own table and reverts other programs' changes. Put your own rules
-  in a separate table.
+- If another program modifies the proxy's nftables table, the proxy reverts the change. Put your own rules in a separate
+  table.
 - A ruleset saved with `nft list ruleset` can be loaded again after `nft flush ruleset`.
 
 ## Limits
@@ -3766,24 +3776,25 @@ mode, these rules are in the table `keelson-ipvs`.
 - IPVS drops its entry for a TCP connection that is idle for 15 minutes. Use TCP keep-alives, or raise the timeout with
   `ipvsadm --set`.
 - Deleting a Service breaks its open connections.
-- The kernel treats every IP in the Service range as an address of the host. After `nft flush ruleset`, clients can
-  therefore use a Service IP to reach host processes that listen on 0.0.0.0, until the proxy restores its rules.
+- After `nft flush ruleset`, host processes that listen on 0.0.0.0 are reachable on Service IPs until the proxy restores
+  its rules. This is because the kernel treats every IP in the Service range as a local address.
 - Each port on an external IP adds a routing rule, and the kernel evaluates these rules sequentially. For hundreds of
   such ports, use nftables mode.
 - IPVS has no change notifications, so the proxy reads the entire IPVS table once per `--sync-period`.
 
 ### nftables mode
 
-- A node supports 190,000 combinations of Service address, protocol and port, and 750,000 endpoint entries in the
-  nftables map `endpoints`. Above either limit, the kernel keeps the previous table, and the proxy reports the kernel
-  error "Too many open files in system".
+- A node supports 190,000 combinations of Service address, protocol and port. Its nftables map `endpoints` holds up to
+  750,000 entries. Above either limit, the kernel keeps the previous table, and the proxy reports the kernel error "Too
+  many open files in system".
 - Endpoints are selected at random. `--ipvs-scheduler` has no effect.
-- The kernel checks a connection's first packet against a list of rules that grows with your Services. The list has one
-  rule per distinct number of endpoints, one per source range, and three per distinct session affinity timeout.
+- The kernel checks a connection's first packet against a list of rules that grows with your Services. Services with the
+  same number of endpoints share one rule. Each source range adds one rule, and each distinct session affinity timeout
+  adds three.
 - When one endpoint changes, the proxy might rewrite all of the Service's entries in the nftables map `endpoints`.
 - Session affinity is tracked separately for each address and port of a Service, for up to 262,144 clients per node.
-  Additional clients are served without affinity. If several endpoints of a Service with affinity share an IP, only the
-  one with the lowest port gets traffic.
+  Additional clients are served without affinity. If a Service uses affinity and several of its endpoints have the same
+  IP, only the endpoint with the lowest port gets traffic.
 - If the proxy runs in a user namespace, recent kernels reject its session affinity rules.
 - The kernel rate-limits ICMP (`net.ipv4.icmp_ratelimit`), so not every rejected datagram produces an ICMP error. A
   process on the node itself gets "Operation not permitted" when its datagram is rejected.
@@ -3846,20 +3857,20 @@ one query instead of four.
 
 In the following cases, the server returns NXDOMAIN, and the pod continues through its search list as usual:
 
-- The name has only one or two labels before the search domain, such as `db-0.app` in `db-0.app.shop.svc.cluster.local`.
-  Such a query might refer to a pod or Service, so it must never resolve to the public name `db-0.app`.
-- A lookup in one of the search domains fails or returns no addresses. The server lets the pod's resolver decide whether
-  to try the next domain: glibc does, but musl does not.
-- The query type is not A or AAAA.
+- The pod looks up a name with only one or two labels, such as `db-0.app`. Such a name might belong to a pod or Service,
+  so the server must not answer with a public domain of the same name.
+- The server's lookup in one of the search domains fails or returns no addresses. Resolvers handle this case
+  differently: glibc tries the next domain, but musl stops.
+- The pod queries a record type other than A or AAAA.
 - The server has no access to the pod's resolv.conf. To give it access, pass the node agent's data directory
   (`keelson agent --dir`) to `keelson dns --agent-dir`.
 
 ## Upstream DNS servers
 
-Queries for names outside the cluster are forwarded to the servers in `keelson dns --forward`. Without that flag, the
-servers come from the `--resolv-conf` file (default `/etc/resolv.conf`). Changes to that file take effect within 2 s.
-With `keelson up`, all nodes send upstream queries from the host's network namespace (`--upstream-netns`), so they can
-use the host's systemd-resolved.
+Queries for names outside the cluster are forwarded to the servers that you list in the `--forward` flag of
+`keelson dns`. Without that flag, the servers come from the `--resolv-conf` file (default `/etc/resolv.conf`). Changes
+to that file take effect within 2 s. With `keelson up`, all nodes send upstream queries from the host's network
+namespace (`--upstream-netns`), so they can use the host's systemd-resolved.
 
 - Up to three upstream servers are tried in order. The timeout is 1 s per server, and 3 s for the last one.
 - An upstream server that does not respond is moved to the end of the list for 30 s.
@@ -3896,11 +3907,11 @@ To test name resolution from inside a pod, run `keelson net check POD NAME`.
 - Clients must query the server over IPv4. Upstream servers can have IPv6 addresses, except link-local addresses.
 - Server-side search list expansion ignores a container's `LOCALDOMAIN` variable, and any resolv.conf that is mounted
   over the pod's file. Use `dnsConfig` instead.
-- The DNS server applies the search list even if you query a full name that ends in the pod's first search domain. For
-  example, `dig api.example.com.shop.svc.cluster.local` in a pod of the namespace `shop` returns a CNAME to
-  `api.example.com`.
-- If another DNS server on the host listens on 0.0.0.0:53, that server receives the TCP queries, and Keelson logs
-  `UDP only`. If the other server is dnsmasq, set its option `bind-interfaces`.
+- A fully qualified name that ends in the pod's first search domain is also expanded with the search list. For example,
+  `dig api.example.com.shop.svc.cluster.local` in a pod of the namespace `shop` returns a CNAME to `api.example.com`.
+- If another DNS server on the host listens on 0.0.0.0:53, Keelson cannot serve DNS over TCP and logs a warning that
+  contains `UDP only`. TCP queries go to the other server. If the other server is dnsmasq, set its option
+  `bind-interfaces`.
 
 """#),
   ManualPage(topic: "ingress", aliases: [], chapter: "Networking", title: "Ingress", text: #"""
@@ -3930,8 +3941,8 @@ kubectl create ingress web-tls --rule 'secure.example/*=web:80,tls=web'
 ```
 
 The server name that the client sends (SNI) selects the certificate. A `tls` entry without `hosts` applies to all hosts
-in the rules of its Ingress. If an Ingress has a certificate but names no hosts, that certificate is used for server
-names that match no other certificate. Without such an Ingress, these names get an untrusted default certificate.
+in the rules of its Ingress. If no certificate matches the server name, Keelson uses the certificate of an Ingress that
+specifies no hosts. If there is no such Ingress, Keelson uses an untrusted default certificate.
 
 ## Ingress classes and node selection
 
@@ -3960,9 +3971,9 @@ Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers, and handles
 | `force-ssl-redirect`, `ssl-redirect` with `tls`, `allow-http: "false"`, and equivalents | HTTP is redirected to HTTPS |
 | Any other annotation | Ignored, and reported in an event |
 
-If an Ingress restricts access with an annotation of another controller, Keelson does not serve that Ingress. A kubectl
-warning, an event and `keelson why` name the annotation. If a backend Service has such an annotation, rules that use the
-Service return 503.
+Keelson cannot enforce another controller's access restrictions, so it does not serve an Ingress with such an
+annotation. The annotation is reported in a kubectl warning, in an event and by `keelson why`. If a backend Service has
+such an annotation, rules that use the Service return 503.
 
 ## Request routing
 
@@ -3980,8 +3991,9 @@ is selected, and `Exact` takes precedence over `Prefix`.
   response is 404.
 - If the backend has no endpoints, the response is 503.
 - Paths are matched and forwarded without URL decoding. A request with a `.` or `..` path segment is rejected with 400.
-- If Keelson refuses to serve a rule, for example because of an authentication annotation, the rule's path returns 503.
-  So do variants of the path with URL encoding or repeated slashes, such as `//%61dmin` for `/admin`.
+- If Keelson does not support a rule (for example, its Ingress has an authentication annotation), requests for the
+  rule's path receive 503. This includes requests that write the path with URL encoding or repeated slashes, such as
+  `//%61dmin` for `/admin`.
 - Requests are distributed round-robin across the ready endpoints. If a connection fails, the next endpoint is tried.
 - Keelson sets `X-Forwarded-For`, `X-Forwarded-Host`, `X-Forwarded-Port`, `X-Forwarded-Proto` and `X-Real-IP`, and
   overwrites any values that the client sent.
@@ -3991,9 +4003,10 @@ is selected, and `Exact` takes precedence over `Prefix`.
 
 ## Ingress and network policies
 
-The source IP of an Ingress request to a pod is the IP of the node that received the request. For pods on that node, the
-source IP is 169.254.1.1. A network policy must therefore allow traffic from the nodes. For a cluster from `keelson up`,
-use `from: [{ipBlock: {cidr: 10.243.0.0/24}}, {ipBlock: {cidr: "fd00:10:243::/64"}}]`.
+The source IP of an Ingress request to a pod is the IP of the node that received the request. If the pod runs on that
+same node, the source IP is 169.254.1.1 instead. A network policy must therefore allow traffic from the nodes. For a
+cluster created with `keelson up`, use
+`from: [{ipBlock: {cidr: 10.243.0.0/24}}, {ipBlock: {cidr: "fd00:10:243::/64"}}]`.
 
 If a policy blocks the nodes, clients receive 503. To find that policy, run `keelson net check NODE_ADDRESS svc/web`.
 
@@ -4002,9 +4015,9 @@ If a policy blocks the nodes, clients receive 503. To find that policy, run `kee
 Endpoint changes do not restart haproxy. When you delete a pod, Keelson stops the pod only after haproxy has removed its
 endpoint. Changes to rules or certificates start a new haproxy process, which takes over the listening sockets.
 
-The old haproxy process continues to serve its WebSocket connections. On each keep-alive connection, it forwards one
-more request to the new process and then closes the connection. The haproxy processes keep running even if
-`keelson proxy` or the store (Keelson's equivalent of etcd) is unavailable.
+After a reload, the old haproxy process continues to serve its WebSocket connections. It accepts one more request on
+each keep-alive connection, passes that request to the new haproxy process, and then closes the connection. The haproxy
+processes keep running even if `keelson proxy` or the store (Keelson's equivalent of etcd) is unavailable.
 
 ## Troubleshoot an Ingress
 
@@ -4049,8 +4062,8 @@ kubectl describe service web     # show which node announces the IP
 keelson why service/web          # troubleshoot an IP that stays <pending>
 ```
 
-One node at a time announces each pool IP with ARP or IPv6 neighbor discovery. Most cloud networks ignore these
-announcements. For cloud nodes, see "Cloud load balancers".
+Each IP from the address pool is announced by one node at a time, using ARP or IPv6 neighbor discovery. Most cloud
+networks ignore these announcements. For cloud nodes, see "Cloud load balancers".
 
 ## Configure the address pool
 
@@ -4075,7 +4088,7 @@ Node IPs are never allocated. IPs that end in `.0` or `.255` are allocated only 
 | `healthCheckNodePort` | With `externalTrafficPolicy: Local`, each node returns HTTP 200 on this port if it has a ready endpoint, and 503 otherwise |
 
 A Service without a `loadBalancerClass` uses the provider (your program for cloud load balancers), if one is configured.
-Otherwise, the Service uses the address pool. A Service that already has a pool IP or a cloud load balancer keeps it. If
+Otherwise, the Service uses the address pool. A Service keeps an IP or a cloud load balancer that it already has. If
 neither a pool nor a provider is configured, Keelson ignores the Service, so that another controller can handle it.
 
 The Service condition `LoadBalancerReady` shows the announcing node, or the reason why the load balancer is not ready.
@@ -4108,8 +4121,9 @@ the program at the same path on every control plane host.
 keelson init --overlay vxlan --load-balancer-provider /usr/local/bin/balancer
 ```
 
-The elected controller manager runs your program for each `LoadBalancer` Service whose `loadBalancerClass` is unset or
-`keelson.dev/cloud`. If the class is unset and the Service already has a pool IP, the Service keeps that IP.
+The elected controller manager runs your provider program for each `LoadBalancer` Service whose `loadBalancerClass` is
+unset or `keelson.dev/cloud`. If the class is unset and the Service already has an IP from the address pool, the Service
+keeps that IP.
 
 | Invocation | Required behavior | Standard output |
 |---|---|---|
@@ -4166,16 +4180,16 @@ you remove the provider or the cluster.
 These limits apply to IPs from the address pool.
 
 - All traffic for one IP enters the cluster through one node. A failover to another node breaks existing connections.
-  Even a slow restart of the Service proxy on the active node triggers a failover.
+  A failover also occurs if that node's Service proxy is slow to restart.
 - A pool IP is not assigned to a network interface, so neither `ping` nor the node's own ports work on that IP. Test the
   IP with `arping`.
 - Two Services cannot share an IP. Keelson does not check whether a machine outside the cluster already uses the IP.
 - If an IP has only one standby node, and the active and standby nodes can reach the store but not each other, both
   announce the IP.
-- Failover takes up to 10 s if the node that announces an IP and one of the IP's two standby nodes fail simultaneously.
+- If an IP's active node and one of its two standby nodes fail at the same time, failover takes up to 10 s.
 - MetalLB annotations are ignored. Use `loadBalancerIP` instead.
-- When `keelson up` runs several nodes on one host, the first node uses the host's network namespace. All traffic that
-  crosses the host or the Linux bridge between the nodes reaches the first node's Service proxy. With
+- When `keelson up` runs several nodes on one host, the first node uses the host's network namespace. That node's
+  Service proxy handles all traffic to pool IPs that passes through the host, including its Linux bridge. With
   `externalTrafficPolicy: Local`, other machines can therefore connect only if the first node has an endpoint.
 - BGP is not supported. An IP outside the nodes' subnets is not announced. To use that IP, route it to a node.
 
@@ -4215,22 +4229,22 @@ traffic is then dropped unless some policy allows it. Rules support `podSelector
 
 - A pod's containers start only after its nftables rules are installed, so policies apply from the first packet.
 - Reply packets are always allowed. Changes to policies or labels do not affect open connections.
-- For 10 s after a server resets a connection, a new connection with the same addresses and ports is not checked against
-  policies, because the kernel treats it as the old connection.
+- After a server resets a connection, the kernel tracks it for another 10 s. During that time, a new connection with the
+  same addresses and ports is not checked against policies.
 - A node can always connect to its own pods, so probes work. A pod can always connect to itself, and IPv6 neighbor
   discovery is always allowed.
 - For connections through a Service, rules match the endpoint's IP and port. Specify the `targetPort` in the policy, not
   the Service port.
-- If a node forwards traffic from a node port or external IP to a pod on another node, rules see the forwarding node's
-  IP as the source. With `externalTrafficPolicy: Local`, rules always see the client IP.
+- If a node forwards traffic from a node port or external IP to a pod on another node, rules match the forwarding node's
+  IP, not the client's. With `externalTrafficPolicy: Local`, rules always match the client's IP.
 - An `ipBlock` matches any IP in its range, including pod IPs. An IPv4 range never matches IPv6 addresses, and vice
   versa.
 - A pod with `hostNetwork` is never isolated. Rules treat its traffic as the node's traffic.
 
 ## Allow DNS
 
-A pod with an egress policy needs a rule that allows DNS queries. Each node runs a built-in DNS server, which matches
-the standard rule for CoreDNS pods:
+A pod with an egress policy needs a rule that allows DNS queries. The standard rule for CoreDNS pods also allows queries
+to Keelson's built-in DNS server, which runs on each node:
 
 ```yaml
   egress:
@@ -4247,7 +4261,7 @@ To disable enforcement, for example because a CNI plugin enforces policies, pass
 each one gets the warning event `NotEnforced`, which lists the affected nodes. `keelson why netpol/NAME` also shows this
 warning.
 
-Even without `--policy off`, the `NotEnforced` event lists these nodes:
+Even without `--policy off`, a policy gets the `NotEnforced` event if the cluster has any of the following:
 
 - Nodes that cannot enforce policies because they run pods as host processes (`--runtime process`).
 - Nodes whose node agent is too old to enforce policies.
@@ -4263,7 +4277,8 @@ in the store (Keelson's equivalent of etcd). Each node agent watches these keys 
 family, named `keelson-policy-...`. Run `nft list ruleset` to see the tables.
 
 Each policy becomes a few nftables chains named `np/NAMESPACE/NAME`, and pod IPs are stored in nftables sets. Only the
-first packet of a connection traverses these chains. If no policy selects a node's pods, the node has no policy table.
+first packet of a connection traverses these chains. If no policy selects a node's pods, the node has no nftables table
+for policies.
 
 The tables remain in place while the node agent or the store is unavailable. If another program changes or deletes a
 table, the node agent restores it within 10 s.
@@ -4303,9 +4318,9 @@ kubectl get service web -o jsonpath='{.spec.clusterIPs}'
 | Services | fd00:10:96::/112 | See "Manual configuration" below | `spec.clusterIPs`, `kubectl get servicecidr,ipaddress` |
 | Nodes created by `keelson up` | fd00:10:243::/64 | `--node-cidr IPV4,IPV6` | Node `InternalIP`, Pod `status.hostIPs` |
 
-A host that runs `keelson init` or `keelson join` must have its own IPv6 address. The IPv6 gateway of a pod is fe80::1.
-Traffic that leaves the cluster is masqueraded with the host's address. The downward API provides `status.podIPs` and
-`status.hostIPs` as comma-separated lists.
+A host that runs `keelson init` or `keelson join` must have its own IPv6 address. In every pod, the default IPv6 gateway
+is fe80::1. Traffic that leaves the cluster is masqueraded with the host's address. The downward API provides
+`status.podIPs` and `status.hostIPs` as comma-separated lists.
 
 ## IP families of a Service
 
@@ -4353,8 +4368,8 @@ the range:
 ## Limits
 
 - IPv6-only and IPv6-primary clusters are not supported.
-- You cannot turn off dual-stack with `keelson up`. A cluster created with `keelson init` can enable it only at
-  creation.
+- You cannot turn off dual-stack with `keelson up`. With `keelson init`, you can enable dual-stack only when you create
+  the cluster.
 - Probes, VXLAN tunnels between nodes, the API server's `proxy` subresource, and the `kubernetes` and `kube-dns`
   Services always use IPv4.
 - Host ports are not reachable on ::1.
@@ -4410,15 +4425,15 @@ closed without sending data.
 
 ## Limits
 
-- Run the command on a control plane host. The command reads the store (Keelson's equivalent of etcd) and queries node
-  agents with the API server's client certificate. On other hosts, pass `--endpoints`, `--cacert`, `--cert` and `--key`
-  for the store. For the node agents, pass `--kubelet-certificate-authority`, `--kubelet-client-certificate` and
-  `--kubelet-client-key`.
-- The command sends no test packets for UDP, SCTP or clients outside the cluster. In these cases, it cannot detect a
-  blocking firewall. It also cannot detect that no node answers ARP or neighbor discovery requests for a load balancer
-  IP.
+- Run `keelson net check` on a control plane host. The command reads the store (Keelson's equivalent of etcd) and
+  queries node agents with the API server's client certificate. On other hosts, pass `--endpoints`, `--cacert`, `--cert`
+  and `--key` for the store. For the node agents, pass `--kubelet-certificate-authority`, `--kubelet-client-certificate`
+  and `--kubelet-client-key`.
+- `keelson net check` sends no test packets for UDP, SCTP or clients outside the cluster. In these cases, it cannot
+  detect a blocking firewall. It also cannot detect that no node answers ARP or neighbor discovery requests for a load
+  balancer IP.
 - Only the first ten endpoints of a Service and the first IP of a DNS name are tested.
-- The command does not trace a connection through an Ingress or a `hostPort` to the pod.
+- `keelson net check` does not trace a connection through an Ingress or a `hostPort` to the pod.
 
 """#),
   ManualPage(topic: "security", aliases: ["security-model"], chapter: "Security", title: "Security model", text: #"""
@@ -4455,9 +4470,9 @@ use only the TLS and authentication settings that you pass as flags.
   of these hosts controls the cluster.
 - **The cluster directory** (`/var/lib/keelson` by default). It contains private keys and the store's data, and only its
   owner can read it. Restrict access to copies as well.
-- **The controller manager and the scheduler.** Unlike in Kubernetes, they connect directly to the store. RBAC and the
-  audit log do not apply to them. Instead, each can access only the stored data that is granted to its client certificate
-  (`keelson help roles`).
+- **The controller manager and the scheduler.** Unlike in Kubernetes, these two components connect directly to the
+  store. RBAC and the audit log do not apply to them. Instead, each can access only the stored data that is granted to
+  its client certificate (`keelson help roles`).
 - **The administrator's commands.** `keelson apply`, `get`, `delete`, `why` and `store` also connect directly to the
   store. Admission control applies to `apply` and `delete`, but not to `keelson store put`.
 
@@ -4582,8 +4597,8 @@ kubectl -n shop create rolebinding ada --clusterrole=edit --user=ada
 | `admin` | Everything in `edit`; manage Roles and RoleBindings |
 
 The roles `view`, `edit` and `admin` cannot change the namespace's labels, ResourceQuota or LimitRange. Create one
-RoleBinding for each person. You can also bind a group with `--group=shop`. However, a user's certificate lists the
-user's groups, so the user remains a member until it expires.
+RoleBinding for each person. You can also bind a group with `--group=shop`. However, groups are listed in the user's
+certificate, so you cannot remove a user from a group before the certificate expires.
 
 ## 2. Set the Pod Security level
 
@@ -4713,7 +4728,7 @@ To check permissions without the user's kubeconfig, run `kubectl auth can-i --li
 ## Create a token for CI or other automation
 
 For automation, use a service account token instead of a certificate. Deleting the service account invalidates its
-tokens. These commands use `$SERVER` and `ca.crt` from step 6.
+tokens. These commands use `$SERVER` and `ca.crt` from "6. Write the user's kubeconfig".
 
 ```sh
 kubectl -n shop create serviceaccount ci
@@ -4750,8 +4765,8 @@ objects, run `kubectl delete namespace shop`.
   with `externalIPs` can intercept traffic to those addresses. Restrict both with an admission policy
   (`keelson help admission`).
 - Team members can use kubectl, `keelson logs` and `keelson exec`, with `KUBECONFIG` set to their kubeconfig.
-  `keelson apply`, `get`, `delete` and `why` are for administrators: they connect directly to the store with the
-  administrator's certificate, bypassing RBAC.
+  The `keelson` subcommands `apply`, `get`, `delete` and `why` are for administrators. They connect directly to the
+  store with the administrator's certificate, bypassing RBAC.
 - All teams share the kernel of each node. For other security boundaries, see `keelson help security`.
 
 """#),
@@ -4807,10 +4822,10 @@ kubectl --user=ada auth whoami
 | `kube-apiserver-client-kubelet` | Client certificates for `/O=system:nodes/CN=system:node:NAME`, without subject alternative names | `api-ca` |
 | `kubelet-serving` | Server certificates for `/O=system:nodes/CN=system:node:NAME`, with host names or IP addresses, but not wildcards or another node's name | `agent-ca` |
 
-A CSR that requests a certificate that its signer does not allow gets the condition `Failed` with an explanation.
-Keelson does not sign CSRs for other signers. Approving a CSR requires the RBAC verb `approve` on the resource
-`signers`. Adding a certificate to a CSR requires the verb `sign`. Issued, denied and failed CSRs are deleted after one
-hour, and other CSRs after one day.
+If the signer does not allow the requested certificate, the CSR gets the condition `Failed` with an explanation. Keelson
+does not sign CSRs for other signers. Approving a CSR requires the RBAC verb `approve` on the resource `signers`. Adding
+a certificate to a CSR requires the verb `sign`. Issued, denied and failed CSRs are deleted after one hour, and other
+CSRs after one day.
 
 To automatically approve nodes' requests to renew their client certificates, create this binding:
 
@@ -4832,8 +4847,8 @@ Keelson denies the request if a Node with the requested name exists. To replace 
 | `--cluster-signing-duration` | Maximum validity (default 8760h); a certificate never expires later than its CA |
 
 Never sign CSRs with a CA that the store trusts. The store grants access based on a certificate's organization (O), so a
-CSR with `O=root` would give full access to the store. The controller manager therefore refuses to sign with the CA that
-issued its own client certificate for the store (`--cert`).
+CSR with `O=root` would give full access to the store. The controller manager connects to the store with the certificate
+in `--cert`, and refuses to sign CSRs with that certificate's CA.
 
 ## Single sign-on with OpenID Connect (OIDC)
 
@@ -4879,9 +4894,10 @@ kubectl -n kube-system create secret generic bootstrap-token-abc123 --type=boots
   --from-literal=usage-bootstrap-authentication=true --from-literal=expiration=2030-01-01T00:00:00Z
 ```
 
-The token `abc123.0123456789abcdef` is valid until its `expiration` time, or until you delete the Secret. The token's
-user belongs to the group `system:bootstrappers`. To add groups, list them in the Secret's key `auth-extra-groups`.
-Their names must start with `system:bootstrappers:`. Secrets of expired tokens are not deleted automatically.
+The token `abc123.0123456789abcdef` is valid until its `expiration` time, or until you delete the Secret. A client that
+uses the token belongs to the group `system:bootstrappers`. To add groups, list them in the Secret's key
+`auth-extra-groups`. Their names must start with `system:bootstrappers:`. Secrets of expired tokens are not deleted
+automatically.
 
 ## Delegated authentication and authorization
 
@@ -4937,11 +4953,12 @@ domains, and each rejects certificates from the other four. Connections use mutu
 
 A certificate is valid for one year. After two thirds of that time, the cluster supervisor replaces the certificate and
 its key. The supervisor is the background process that manages a host's components. No restart is needed, because
-components reload the files for each new connection. If a single-host cluster was stopped, `keelson up` renews its
-certificates, even years after they expired.
+components reload the files for each new connection. When you start a stopped single-host cluster, `keelson up` renews
+the certificates, even if they expired years ago.
 
-The `kubeconfig` in the cluster directory is also renewed, but copies of it are not. A new copy works for at least four
-months. Before its certificate expires, copy the file again, or run `keelson up --merge-kubeconfig` again.
+The `kubeconfig` in the cluster directory is also renewed, but copies of it are not. A copy works until its client
+certificate expires, by default at least four months after you make the copy. Before then, copy the file again or rerun
+`keelson up --merge-kubeconfig`.
 
 To change the validity periods, pass `--certificate-validity` (default 8760h) and `--ca-validity` (default 87600h) to
 `keelson up`. The cluster saves both values. The CA validity must be at least four times the certificate validity. If
@@ -4958,9 +4975,9 @@ Keelson rotates each CA automatically in three steps, while the cluster keeps ru
 | 2 | One certificate validity period later | The new CA starts signing. The old CA's certificates are reissued with new keys. |
 | 3 | When the old CA expires | The old CA stops being trusted. |
 
-Copies of the kubeconfig that do not trust the new CA expire before the new CA starts signing. Each rotation step for
-`api-ca` or `agent-ca` restarts the controller managers, which publish these CAs and use them to sign
-CertificateSigningRequests.
+A kubeconfig copied before step 1 does not trust the new CA, but its client certificate expires before step 2 anyway.
+The controller managers publish `api-ca` and `agent-ca` and sign CertificateSigningRequests with them. Each rotation
+step for these two CAs therefore restarts the controller managers.
 
 If a private key may be compromised, run the steps immediately. Each run of `keelson certs rotate-ca` performs one step
 for the named CAs (by default, all CAs):
@@ -4981,12 +4998,12 @@ certificates expire while it is powered off. Renewal is refused if the host was 
 object was deleted while the host was off. A multi-host cluster cannot recover if it stays powered off until its CAs
 expire.
 
-The CAs are kept in the store. Their keys are encrypted with `pki/cluster.key`, which only control plane hosts have. All
-hosts apply each rotation step immediately.
+The CAs are kept in the store, Keelson's etcd. The CAs' private keys are encrypted with `pki/cluster.key`, which only
+control plane hosts have. When a CA is rotated, all hosts apply each change immediately.
 
-Run `keelson certs rotate-ca` on a control plane host, and only while all hosts are running. If a host missed two
-rotation steps while it was offline, run `keelson reset --force` on that host. Then join the host again with a token
-from `keelson token create --replace NAME`.
+Run `keelson certs rotate-ca` on a control plane host, and only while all hosts are running. If a host was offline
+during two of the three steps of a CA rotation, run `keelson reset --force` on that host. Then join the host again with
+a token from `keelson token create --replace NAME`.
 
 ## Use a single CA
 
@@ -5153,8 +5170,8 @@ A policy has no effect until a binding refers to it. To apply the policy to `kub
 1. The object's name, UID and default values are set. A pod also gets its service account token volume, default resource
    limits and priority.
 2. Mutating webhooks are called one at a time, sorted by the names of their configurations. If a webhook modifies the
-   object, step 1 is repeated. A webhook with `reinvocationPolicy: IfNeeded` is called again if the object changed after
-   its first call.
+   object, the values from step 1, such as defaults, are filled in again. A webhook with `reinvocationPolicy: IfNeeded`
+   is called again if the object changed after its first call.
 3. The object is validated.
 4. Validating admission policies are evaluated.
 5. Validating webhooks are called in parallel.
@@ -5174,9 +5191,9 @@ Policies and webhooks match requests in the same way.
 | The subresources `scale`, `binding`, `eviction` and `token`; access reviews and TokenReviews | The submitted object, such as a Scale, Binding, Eviction or TokenRequest |
 | `exec`, `attach`, `portforward`, `proxy` | The operation `CONNECT` and the connection's options |
 
-The resource `*` excludes subresources, and `*/*` includes them. With the default `matchPolicy: Equivalent`, the object
-is converted to the API version that the webhook's rules specify. The `matchConditions` of webhooks and policies are CEL
-expressions.
+The resource `*` excludes subresources, and `*/*` includes them. With the default `matchPolicy: Equivalent`, a rule also
+matches requests for other API versions of the resource. The webhook receives the object in the version that its rule
+specifies. The `matchConditions` of webhooks and policies are CEL expressions.
 
 Requests for webhook configurations, policies and policy bindings are exempt from all policies and webhooks. Access
 reviews and TokenReviews are exempt from policies.
@@ -5273,16 +5290,17 @@ discard any warnings. A controller or command asks an API server to run admissio
 
 - The request matches a webhook's rules.
 - The request matches a policy that uses the CEL variable `authorizer`.
-- The request matches a policy, and the controller or command does not watch the policy's `paramKind`.
+- A controller's request matches a policy with parameters (`paramKind`), and objects of that kind are not in the
+  controller's cache.
 
-The API server runs admission but does not store the object. The controller or `keelson` command stores it. If the
-controller manager has lost leadership in the meantime, its write fails.
+In these cases, the API server only runs admission, and the controller or command then writes the object to the store.
+The write fails if the controller manager loses leadership while it waits for the API server.
 
 Webhooks also apply to objects that controllers create, such as a ReplicaSet's pods. If a webhook rejects one of those
 pods, `kubectl describe replicaset` shows the reason.
 
-If no API server is available, writes that match a webhook fail, even with `failurePolicy: Ignore`. Writes still succeed
-if they match only policies that the controller or command evaluates itself.
+If no API server is available, writes that match a webhook fail, even with `failurePolicy: Ignore`. Controllers and
+commands can still make writes that need no API server for admission.
 
 | Client | User name in the admission request |
 |---|---|
@@ -5297,8 +5315,8 @@ name `system:kube-controller-manager` or `system:kube-scheduler`, or the organiz
 
 ## Limits
 
-- A mutating webhook receives the object's UID and generated name, which Kubernetes sets only after mutation. The webhook
-  can still change `name` or `generateName`.
+- Unlike in Kubernetes, the object's UID and generated name are set before mutating webhooks run. A webhook can still
+  change `name` or `generateName`.
 - Webhooks receive Events from API clients and nodes, but not from controllers.
 - `keelson apply` validates all manifests before it writes any of them, but calls webhooks only when it writes each
   object. A webhook can therefore reject a manifest after earlier manifests have been applied.
@@ -5330,7 +5348,7 @@ rules:
 - level: Metadata
 ```
 
-Then pass it to the API servers:
+Then pass the policy file to the API servers:
 
 ```sh
 keelson up --apiserver-flag audit-policy-file=policy.yaml --apiserver-flag audit-log-path=/var/log/keelson/audit.log \
@@ -5358,8 +5376,8 @@ user, not an impersonated user. The event records an impersonated user in the fi
 | `Request` | Metadata and the request body, converted to JSON |
 | `RequestResponse` | Metadata and both bodies. Streamed responses, responses from extension API servers and responses over 8 MiB are omitted |
 
-The levels `Request` and `RequestResponse` log the contents of Secrets and tokens. To prevent this, start the policy
-with a `Metadata` rule for Secrets and tokens.
+The levels `Request` and `RequestResponse` log the contents of Secrets and tokens. To prevent this, make the first rule
+match Secrets and tokens, with `level: Metadata`.
 
 | Stage | Logged when |
 |---|---|
@@ -5412,8 +5430,8 @@ key.** Members may use different keys. If one member loses its key, you can repl
 ## Enable encryption, rotate the key, or disable encryption
 
 Before a member starts serving requests, it re-encrypts any data that does not use the first key in the key file. It
-also logs that key's identifier. If re-encryption is interrupted, the member resumes at its next start. To make a
-change, edit the key file and restart the members one at a time:
+also logs that key's identifier. If re-encryption is interrupted, the member resumes at its next start. To enable or
+disable encryption or to rotate the key, edit the key file and restart the members one at a time:
 
 | Goal | Key file contents | After the restart |
 |---|---|---|
@@ -5434,12 +5452,12 @@ modified, the member rejects it as corrupted.
 - Snapshots are **not** encrypted, because etcd's tools must be able to read them.
 - This feature does not encrypt network traffic; use TLS for that.
 - File names, file sizes, member IDs and member addresses are not encrypted.
-- Files written before you enabled encryption or rotated the key are deleted, but not securely overwritten. The `before-...`
-  directories left by a restore or a repair are not re-encrypted.
+- Files written before you enabled encryption or rotated the key are deleted, but not securely overwritten. A restore or
+  repair keeps the old files in a `before-...` subdirectory of the data directory. Those files are not re-encrypted.
 - Encryption does not protect against an attacker who can write to the data directory, because a member also accepts unencrypted
   files.
-- With encryption, a member keeps all of its data in memory. Without encryption, a member reads data from its files
-  through the page cache.
+- With encryption, a store member keeps all of its data in memory instead of reading it from disk through the page
+  cache.
 
 """#),
   ManualPage(topic: "users", aliases: [], chapter: "Security", title: "Store users and passwords", text: #"""
@@ -5460,8 +5478,8 @@ keelson store auth enable
 keelson store put /app/greeting hello --user app
 ```
 
-Use TLS, because passwords and tokens are otherwise sent in plain text. Users are replicated to all members, and are included
-in snapshots and imports.
+Use TLS, because passwords and tokens are otherwise sent in plain text. Users are replicated to all members, and are
+included in snapshots and in imports from etcd.
 
 ## Required permissions
 
@@ -5484,9 +5502,9 @@ With `--client-cert-auth`, a client that sends no token is authenticated as the 
 (CN). This also applies to JSON requests over HTTP (etcd's gRPC gateway). It does not apply to certificates with
 `O=node`, or to clients of the store's port for nodes (`--listen-node-urls`).
 
-Certificate roles grant access to keys based on the client certificate (`keelson help roles`). These roles still apply
-after `auth enable`, so enabling authentication does not affect the components of a `keelson up` cluster. The following
-table shows a client's permissions for each organization (O) in its certificate, with and without a login token:
+Certificate roles grant access to keys based on the client certificate (`keelson help roles`). Certificate roles still
+apply after `auth enable`, so the components of a `keelson up` cluster keep their access. The following table shows a
+client's permissions for each organization (O) in its certificate, with and without a login token:
 
 | Certificate's O | Without a token | With a token |
 |---|---|---|
@@ -5494,10 +5512,10 @@ table shows a client's permissions for each organization (O) in its certificate,
 | The name of another certificate role | That role's permissions | Only what both the role and the user allow |
 | Any other value, or no certificate | The permissions of the user in the CN; no access if there is no such user | The user's permissions |
 
-If Keelson's controllers use the store, issue their client certificates and grant those certificates access with
-certificate roles before you run `auth enable` (`keelson help manual-setup`). Otherwise, the controllers would lose
-access. To prevent this, `auth enable` fails if the store has no certificate roles but contains the controllers' data
-(keys under both `/election/` and `/registry/`).
+If Keelson's controllers use the store, give them client certificates and matching certificate roles before you run
+`auth enable` (`keelson help manual-setup`). Otherwise, the controllers would lose access. To prevent this,
+`auth enable` fails if the store has no certificate roles but contains the controllers' data (keys under both
+`/election/` and `/registry/`).
 
 ## Authentication tokens
 
@@ -5507,18 +5525,19 @@ access. To prevent this, `auth enable` fails if the store has no certificate rol
 | `--auth-token-ttl` | `300` | Seconds after which an unused simple token expires; each member counts separately |
 | `--bcrypt-cost` | `10` | Cost of password hashes; each increment doubles the time to check a password |
 
-A token is valid on every member, even after a restart. Set these flags to the same values on all members, and keep
-their clocks synchronized.
+A token is valid on every member, even after a restart. Use the same `--auth-token`, `--auth-token-ttl` and
+`--bcrypt-cost` on all members, and keep the members' clocks synchronized.
 
 A token becomes invalid when the user's password changes, the user is deleted, or authentication is disabled. Role changes do
 not invalidate it. An open stream is not closed when its token expires.
 
 The supported JWT signing methods are `RS`, `PS`, `ES` and `HS`, each with 256, 384 or 512 (such as `RS256`), and
-`EdDSA`. If you set only `pub-key`, the store accepts tokens from an external issuer and issues none itself. External
-tokens need the JWT claims `username` and `revision`. Set `revision` to the authentication revision that `auth status`
-shows. The store rejects a token if the user's password was set after that revision.
+`EdDSA`. If `--auth-token` has a `pub-key` but no `priv-key`, the store accepts tokens from an external issuer and
+issues none itself. External tokens need the JWT claims `username` and `revision`. Set `revision` to the authentication
+revision that `auth status` shows. The store rejects a token if the user's password was set after that revision.
 
-Logins do not delay other requests. If 1,024 logins are waiting, additional ones fail with `too many requests`.
+Password checks do not delay other requests. If 1,024 logins are already queued, further logins fail with
+`too many requests`.
 
 ## Upgrade
 
@@ -5532,7 +5551,8 @@ the data directories.
 - A password can be at most 72 bytes long. A user or role name can be at most 1,024 bytes long.
 - If you lose the passwords of all users with the role `root`, use a client certificate with `O=root` to set a new
   password. This works only if the store has certificate roles, which grant access by certificate
-  (`keelson help roles`). If certificate roles were never configured, restart the store with `--certificate-roles FILE`.
+  (`keelson help roles`). If certificate roles were never configured, define them in a file and restart the store with
+  `--certificate-roles FILE`.
 
 """#),
   ManualPage(topic: "roles", aliases: [], chapter: "Security", title: "Certificate roles", text: #"""
@@ -5573,12 +5593,12 @@ exists. The marker key's name is the `grants` prefix followed by the readable ke
 `/nodes/n1/grants/registry/secrets/ns/db` lets the node n1 read `/registry/secrets/ns/db`. If the marker key is deleted,
 the store cancels open watches that depend on it.
 
-The controller manager's `dispatcher` controller grants nodes read access by creating keys under `/nodes/NODE/grants`. A
+The controller manager gives a node read access to individual objects by creating keys under `/nodes/NODE/grants`. A
 node can read a ConfigMap or Secret only while one of the node's pods references that object. However, the public
 ConfigMap `kube-root-ca.crt` stays readable until the node or the namespace is deleted.
 
 Every store member checks permissions for every key and key range in a request. The checks cover both branches of a
-transaction, returned previous values, leases and watches.
+transaction, previous values (`prev_kv`), leases and watches.
 
 ## Add a role for your own reconciler
 
@@ -5597,8 +5617,8 @@ If the store has no certificate roles, the `--listen-node-urls` port does not re
 ## Node quotas
 
 A client with the role `node` gets the error `node quota exceeded` if it exceeds a limit in the table below. The limits
-apply to the keys that the node may write under its own name (`{cn}` in the role's permissions), such as those under
-`/nodes/NODE/actual/`. The limits are checked by the store member that receives the request, not by the other members.
+apply to the node's own keys, such as those under `/nodes/NODE/actual/`. These are the keys that it can write through a
+permission that contains `{cn}` (the node's name). Only the store member that receives the request checks the limits.
 Members that run an earlier Keelson release do not check them.
 
 | Limit per node | Value |
@@ -5608,7 +5628,7 @@ Members that run an earlier Keelson release do not check them.
 | Leases | 1,024 per store member; only leases granted through that member since it started are counted |
 
 When the store reaches its space quota, it raises the NOSPACE alarm and rejects users' writes. The roles `node`,
-`controller-manager` and `scheduler` may exceed that quota by 10% or 8 MiB, whichever is larger. Nodes can therefore
+`controller-manager` and `scheduler` may exceed that quota by up to 10% or 8 MiB, whichever is larger. Nodes can therefore
 still reconnect, and controllers can replace pods and update Service endpoints.
 
 ## Default roles created by `keelson up`
@@ -5672,8 +5692,8 @@ Each component writes its log to `logs/NAME.log` in the cluster directory. A sin
 | `n1.log`, `n1-proxy.log`, `n1-dns.log` | Node agent (Keelson's kubelet), Service proxy and DNS server of node `n1` |
 | `addon-NAME.log` | Process of an add-on |
 
-In a multi-host cluster, the node is named after the host, and the store member writes `HOST-store.log`. The host agent,
-which synchronizes the host's configuration with the cluster, writes `keeper.log`.
+In a multi-host cluster, the node's log files are named after the host, and the store member's log is `HOST-store.log`.
+The host agent, which synchronizes the host's configuration with the cluster, writes `keeper.log`.
 
 When a component starts, a log larger than 10 MiB is renamed to `NAME.log.1`. Logs are not rotated while the component
 is running. For container logs, use `kubectl logs` or `keelson logs`.
@@ -5745,7 +5765,7 @@ the directory, and `rm -r` would delete their files too.
 |---|---|
 | `kubeconfig` | Administrator credentials for kubectl and other Kubernetes clients |
 | `pki` | The CAs and the certificates that they signed. `clients/root.crt` is the store administrator's certificate. |
-| `certificate-roles.json` | Each certificate's access to store keys: `keelson help roles` |
+| `certificate-roles.json` | Which keys in the store each certificate role can read and write: `keelson help roles` |
 | `store/MEMBER` | Write-ahead log and checkpoints of a store member |
 | `nodes/NODE` | State, logs, volumes and containers of a node's pods. PersistentVolume data is in `volumes/`. |
 | `images` | Container images, shared by all nodes on the host |
@@ -5827,8 +5847,8 @@ kubectl get nodes
 - Every application namespace enforces the `baseline` or `restricted` Pod Security Standard. There is no cluster-wide
   default. Check with `kubectl get namespaces -L pod-security.kubernetes.io/enforce`.
 - Pods that run directly on the host, without a container, are forbidden unless you need them. To forbid them, run
-  `keelson up --agent-flag host-processes=off` on each node. That command replaces all node agent flags that you set
-  earlier, so also pass your other `--agent-flag` values (`keelson help pod-security`).
+  `keelson up --agent-flag host-processes=off` on each node. Repeat your earlier `--agent-flag` values in that command,
+  or they are removed (`keelson help pod-security`).
 - NetworkPolicies restrict traffic between applications (`keelson help network-policies`).
 - Unused join tokens are revoked. List them with `keelson token list`, and revoke them with `keelson token delete ID`.
 
@@ -5846,7 +5866,7 @@ kubectl get nodes
 ## Resource limits and quotas
 
 - Every team namespace has a ResourceQuota and a LimitRange (`keelson help teams`).
-- Reserved memory and eviction thresholds suit the size of your hosts (`keelson help nodes`).
+- Reserved memory and eviction thresholds are appropriate for the size of your hosts (`keelson help nodes`).
 - The store's data fits within its storage quota, which is 2 GiB by default. When the quota is reached, objects cannot
   be created or changed. To raise the quota, run `keelson up --quota-backend-bytes BYTES` on each store host.
 - Replicated workloads have PodDisruptionBudgets, so that draining a node does not stop all replicas.
@@ -6170,7 +6190,7 @@ keelson store verify /var/lib/keelson/store/s1   # checks the files of a stopped
 | Situation | Fix |
 |---|---|
 | One member has the alarm, and writes succeed | The member is repairing its data from the other members, and the alarm clears automatically. Check that member's disk |
-| Writes are rejected | The members' data differs, and no majority agrees. Replace the members that have incorrect data, then run `keelson store alarm disarm` |
+| Writes are rejected | The members' data differs, and no majority of members has the same data. Replace the members that have incorrect data, then run `keelson store alarm disarm` |
 | The store's only member exits and reports a damaged file | Restore a backup. If only the write-ahead log is damaged, `keelson store serve --discard-log-from` keeps the writes before the damage |
 
 More information: `keelson help corruption`, `keelson help backups`.
@@ -6243,8 +6263,8 @@ hosts.
 
 ## Step 2: Join the other two hosts
 
-On the second host and then on the third, run the printed command that has `--roles all`. Its token is valid for two
-hours.
+On the second host and then on the third, run the `--roles all` command that `keelson init` printed. Its token is valid
+for two hours.
 
 ```sh
 keelson join 10.0.0.1 TOKEN --roles all
@@ -6367,13 +6387,13 @@ keelson hosts remove n3        # only if n3 has failed permanently: run this on 
 the cluster is unreachable, or cannot run without this host, the command fails and the host keeps running. Use `--force`
 to reset anyway, for example on the last host.
 
-`keelson reset` keeps the volumes in `nodes/NAME/volumes` and the add-on data in `addons/NAME/data`, and prints these
-paths. If the host rejoins with the same name, its PersistentVolumeClaims (PVCs) work as before. If you delete a PVC
+`keelson reset` keeps the host's volumes (`nodes/NAME/volumes`) and add-on data (`addons/NAME/data`), and prints where
+they are. If the host rejoins with the same name, its PersistentVolumeClaims (PVCs) work as before. If you delete a PVC
 before the host rejoins, the volume's reclaim policy determines whether the data is deleted. To delete the volumes and
 add-on data, run `keelson reset --purge`, which also works after an earlier reset.
 
-If you run `keelson hosts remove` for a running host, that host stops its components and pods. You cannot restart them
-with `keelson up`.
+If you run `keelson hosts remove` for a running host, that host stops its components and pods. `keelson up` cannot start
+a removed host again.
 
 ## Recover from failures
 
@@ -6454,7 +6474,8 @@ ssh admin@10.0.0.1 sudo cat /var/lib/keelson/kubeconfig > kubeconfig
 
 - Every host must be in your `known_hosts` file and accept your SSH key.
 - An SSH user other than root needs passwordless `sudo`.
-- Hosts with the `node` role need the `runc` and `nftables` packages. The error message names any missing package.
+- Hosts with the `node` role need the `runc` and `nftables` packages. If one is missing, `keelson fleet` reports its
+  name.
 
 ## Inventory fields
 
@@ -6539,21 +6560,23 @@ After the upgrade, run `keelson addon enable NAME` for each enabled add-on to up
 The old API server completes requests in progress. It then closes open watches. Informers resume their watches from the
 last `resourceVersion`. As in Kubernetes, `kubectl get --watch`, `logs -f`, `exec` and `port-forward` are disconnected.
 
-If you run API servers manually, start the new process with `--take-over PID` to take over the old process's socket.
+If you run API servers manually, start the new API server with `--take-over PID`, where `PID` is the old server's
+process ID. The new server then takes over the listening socket.
 
 ## Check versions
 
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
-each component running on this host. A binary built in a Git clone also prints its own commit there. `--client` omits
-the components, and `--short` prints only the first line. `kubectl get nodes` shows the version of every node.
+each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
+commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows the
+version of every node.
 
 ## Version skew policy
 
 - A worker node can be up to two minor versions older than the control plane, but never newer.
 - Hosts with the `store` or `control-plane` role can differ by at most one minor version.
 
-`keelson join` and `keelson upgrade` reject a version that violates this policy. However, `keelson upgrade` skips this
-check on control plane hosts.
+`keelson join` and `keelson upgrade` reject a version that violates this policy. On control plane hosts,
+`keelson upgrade` does not enforce the policy, so check the versions yourself.
 
 ## Roll back
 
@@ -6562,18 +6585,18 @@ keelson upgrade rollback
 ```
 
 `keelson upgrade apply` saves the old binary and the components' command lines under `previous` in the cluster
-directory. `keelson upgrade rollback` restarts the components with the saved binary and command lines. It does not
-restart the cluster supervisor, which starts the other components. The new binary is still installed, so reinstall the
-old version afterward. Otherwise, after the next `keelson up`, every process that starts or restarts runs the new
-binary.
+directory. `keelson upgrade rollback` restarts the components with the saved binary and command lines. The cluster
+supervisor (the process that starts the other components) is not restarted. The new binary is still installed, so
+reinstall the old version afterward. Otherwise, the next `keelson up` undoes the rollback: each component runs the new
+binary from its next start.
 
 The store's data format cannot be downgraded, so etcd's `downgrade` commands always fail.
 `keelson version --store-format` prints the newest format that a binary supports. If the old binary cannot read the
 store's format, `keelson upgrade rollback` leaves the store members on the new version and prints a message. To roll
 back the members too, restore a backup from before the upgrade (`keelson help backups`).
 
-The store switches to data format 4 only after you add an etcd-style user or role to the store (`keelson help users`).
-Until then, the members can be rolled back to a binary that supports format 3.
+The store switches to data format 4 only after you add a user or role through the etcd authentication API
+(`keelson help users`). Until then, the members can be rolled back to a binary that supports format 3.
 
 ## Upgrade from 0.1.0
 
@@ -6593,28 +6616,28 @@ workloads.
 
 If you run Compose projects, also read "Upgrade from an earlier release" in `keelson help compose`.
 
-Two different Keelson releases have the version number 0.1.0. The following notes apply only to the earlier one, which
-has no `keelson upgrade` command:
+Two different Keelson releases have the version number 0.1.0. The following notes apply only to the first one, which has
+no `keelson upgrade` command:
 
-- When an API server of the earlier release stops, it closes connections that have not yet sent a request. kubectl
-  retries automatically.
-- Store members of the earlier release stop without completing requests. Before it stops a member,
-  `keelson upgrade apply` therefore switches the API servers to the other members. A write can still fail if it is sent
-  directly to the stopping member, or if the store has only one member. A failed write might still have been stored, so
-  read the key or object before you retry.
-- In a cluster created by the earlier release, the store has no separate port for requests from nodes. To add the port,
-  run `keelson down` and then `keelson up`. Node certificates issued before this change can still access the store's
-  regular client port until they expire or you rotate `client-ca` (`keelson help pki`).
-- A cluster created by the earlier release continues to run pods directly on the host, without containers. To enable
+- When an API server of the first 0.1.0 release stops, it closes connections on which the client has not yet sent a
+  request. kubectl retries automatically.
+- Store members of the first 0.1.0 release stop without completing requests. `keelson upgrade apply` therefore connects
+  the API servers to the other members before it stops a member. A write can still fail if it is sent directly to the
+  stopping member, or if the store has only one member. A failed write might still have been stored, so read the key or
+  object before you retry.
+- In a cluster created by the first 0.1.0 release, the store has no separate port for requests from nodes. To add the
+  port, run `keelson down` and then `keelson up`. Node certificates issued before you added the port can still access
+  the store's regular client port until they expire or you rotate `client-ca` (`keelson help pki`).
+- A cluster created by the first 0.1.0 release continues to run pods directly on the host, without containers. To enable
   containers and the cluster network, run `keelson up --runtime containers`. This command renews the server certificates
-  and restarts the control plane. The existing nodes on the host stay in its network namespace. These nodes share one IP
-  address, Service proxy and DNS server, which belong to the first of them. Running pods keep their DNS settings.
+  and restarts the control plane. Existing nodes keep using the host's network namespace. They all use the first node's
+  IP address, Service proxy and DNS server. Running pods keep their DNS settings.
 
 ## Limits
 
-- To take over the listening socket, the new API server needs `ptrace` permission for the old process. Root has this
-  permission. If the permission is missing, the old API server stops first, so connections are refused briefly. API
-  servers that run as static pods also stop first.
+- During an upgrade, the new API server takes over the old server's listening socket. This requires `ptrace` permission
+  for the old process, which root has. If the permission is missing, the old API server stops first, so connections are
+  refused briefly. The same interruption occurs if the API server runs as a static pod.
 
 """#),
   ManualPage(topic: "backups", aliases: ["backup", "restore"], chapter: "Operations", title: "Back up and restore", text: #"""
@@ -6631,8 +6654,8 @@ keelson store snapshot status backup.db -w table    # verify the file
 
 `snapshot save` reads from the most up-to-date store member, and works even if the store has no leader. The file appears
 under the name that you specify only after it is complete, verified and synced to disk. `snapshot status` verifies the
-whole file, so a snapshot that passes can be restored. To restore a database file that has no checksum, add
-`--skip-hash-check`.
+whole file, so a snapshot that passes can be restored. If the file has no checksum, pass `--skip-hash-check` to
+`snapshot restore`.
 
 On this page, `DIR` is the cluster directory: `$KEELSON_DIR` if set, otherwise `/var/lib/keelson` for root and `~/.keelson` for
 other users.
@@ -6640,8 +6663,8 @@ other users.
 ## Contents of a snapshot
 
 A snapshot contains every key with its retained history, and therefore all Kubernetes objects. It also contains the
-store's leases, users, roles and password hashes. The permissions of client certificates are included too
-(`keelson help roles`).
+store's leases, users, roles and password hashes. The rules that limit each client certificate's access to the store are
+included too (`keelson help roles`).
 
 **A snapshot is never encrypted, and it includes all Secrets.** Protect it as carefully as the store's data directories.
 
@@ -6657,12 +6680,12 @@ Back up the following separately:
 | Container images | `DIR/images` | Nodes pull the images again; you must import or build local images again |
 | Pod logs and `emptyDir` volumes | `DIR/nodes/NODE` | Pods start without them |
 
-In a multi-host cluster, the snapshot includes the certificate authorities (CAs). Their private keys are encrypted with
-`DIR/pki/cluster.key`, a file on the control plane hosts.
+In a multi-host cluster, the snapshot includes the certificate authorities (CAs). The CAs' private keys are stored
+encrypted. The key that decrypts them is in `DIR/pki/cluster.key` on the control plane hosts.
 
 ## Single-host cluster (`keelson up`)
 
-If you started only a store, with `keelson store up`, use that command and `keelson store down` in the steps below.
+If you run only a store, replace `keelson up` and `keelson down` below with `keelson store up` and `keelson store down`.
 
 ### Back up
 
@@ -6766,9 +6789,8 @@ Run all commands as root. `keelson hosts` lists the hosts and their roles.
 
 ### Restore
 
-Restore a snapshot only to undo changes or after all store members have lost their data. If any member still has its
-data, do not restore; replace the hosts that lost their data (`keelson help hosts`). Replacing hosts preserves writes
-made after the snapshot.
+Restore a snapshot only to undo changes or after all store members have lost their data. If only some members lost their
+data, replace their hosts instead (`keelson help hosts`), which preserves writes made after the snapshot.
 
 1. Copy the same `backup.db` to every host with the `store` role.
 2. Run `keelson down` on every host with the `store` role. This also stops the pods on those hosts. Other hosts can keep
@@ -6787,8 +6809,8 @@ made after the snapshot.
 `--in-place` reads the member's identity from its existing data directory. If any member's directory is lost, you cannot
 use `--in-place`. Rename the remaining data directories, and follow "Restore into new data directories" below for
 **all** members. Use `/var/lib/keelson/store/NAME-store` as the data directory, `NAME-store` as the member name, and
-`https://ADDRESS:2380` as the peer URL. If a host lost its whole cluster directory, first unpack its backup archive,
-`config.tar.gz`, into `/var/lib/keelson`.
+`https://ADDRESS:2380` as the peer URL. If a host lost its whole cluster directory, first unpack that host's
+`config.tar.gz` (see "Back up") into `/var/lib/keelson`.
 
 ## Standalone members (`keelson store serve`)
 
@@ -6838,17 +6860,17 @@ Use this procedure if the data directories are lost, or to restore to a differen
 
 - **The revision increases by one billion** from the snapshot's revision, and all earlier history is compacted. The
   compaction cancels watches, so clients reload their caches and discard data that is newer than the snapshot. You do
-  not need to restart clients. `--bump-revision 0` keeps the revision and history. Use that setting only if no client
-  has used the store since you saved the snapshot.
+  not need to restart clients. To keep the revision and history, restore with `--bump-revision 0`. Use that setting only
+  if no client has used the store since you saved the snapshot.
 - **Increase `--bump-revision` with each restore**, even of a different snapshot, so that no revision number is reused.
-  For example, use 3000000000 for the second restore. Use the same value on every member. Only an `--in-place` restore
-  can detect and reject a value that would reuse revisions.
+  For example, use 3000000000 for the second restore. Use the same value on every member. With `--in-place`, the restore
+  fails if the value is too low. Without `--in-place`, it cannot detect this mistake.
 - **Store leases** restart with their full TTL. Authentication tokens of type `simple` become invalid, so their users
   must log in again.
 - **The cluster gets a new ID**, derived from the snapshot, the `--bump-revision` value and the member IDs. Members
   reject peers that have a different cluster ID, including peers that were not restored. Use `--in-place` on all members
-  or on none, because only `--in-place` preserves every member ID. Without it, a member gets a new ID if it joined an
-  existing cluster or if its address has changed.
+  or on none, because only `--in-place` preserves every member ID. A restore without `--in-place` changes the ID of any
+  member that was added after the cluster was created or that has a new address.
 
 | Change made after the snapshot | Result of the restore |
 |---|---|
@@ -6933,8 +6955,8 @@ keelson node shutdown --dir /var/lib/keelson/nodes/n1   # returns when all pods 
 keelson node resume --dir /var/lib/keelson/nodes/n1     # cancels the shutdown
 ```
 
-Set `--dir` to the node directory (the node agent's `--dir`). The node stays shut down until you reboot the host, or run
-`keelson node resume` or `keelson down`. A shutdown has three steps:
+Pass `keelson node shutdown` the same `--dir` as the node agent. To end the shutdown, run `keelson node resume` or
+`keelson down`, or reboot the host. A shutdown has three steps:
 
 1. The node becomes NotReady and rejects new pods.
 2. Non-critical pods become unready. The node waits up to 5 seconds for all Service proxies to stop routing to these
@@ -6991,28 +7013,30 @@ therefore be almost full before pods are evicted. The node agent has the same ev
 Under disk pressure, the node first removes the logs of terminated pods. It also removes images that no pod has used for
 two minutes. Images that you added with `keelson image load` or `keelson image build` are not removed.
 
-The node then evicts pods one at a time. Pods that use more than they request are evicted first. Among these, the node
-chooses the lowest priority. If priorities are equal, it chooses the pod that exceeds its requests the most. Critical
-pods are not evicted. Node-pressure eviction ignores PodDisruptionBudgets.
+While a resource stays below its threshold, the node evicts pods one at a time. Pods that use more than they request are
+evicted first. Among these, the node chooses the pod with the lowest priority. If priorities are equal, it chooses the
+pod that exceeds its requests the most. Critical pods are not evicted. Node-pressure eviction ignores
+PodDisruptionBudgets.
 
 An evicted pod is `Failed` with the reason `Evicted`. The pod's status message, its `DisruptionTarget` condition and an
 event report the threshold, the available amount and each container's usage.
 
-A node under pressure rejects new pods unless they are critical. If only memory is low, the node also accepts pods that
-request CPU or memory, or that tolerate the memory pressure taint. Rejected and evicted pods count as failed. A
-ReplicaSet delays creating pods once its number of failed pods reaches three times `replicas`. It counts only pods
-created in the last 10 minutes. The delay starts at 1 second and doubles up to 1 minute.
+A node under pressure rejects new pods unless they are critical. If only memory is low, the node rejects only BestEffort
+pods that do not tolerate the memory pressure taint. Rejected and evicted pods count as failed. A ReplicaSet counts its
+failed pods that were created in the last 10 minutes. When the count reaches three times `replicas`, the ReplicaSet
+waits before it creates more pods. The delay starts at 1 second and doubles up to 1 minute.
 
 ## Reserved memory
 
 The node agent's `--system-reserved` flag reserves memory for Keelson and the host. The default, `memory=20%:512Mi`,
 means the smaller of 20% of the host's memory and 512Mi. The parent cgroup of all pods, `/keelson`, is limited to the
-remaining memory. The node's `allocatable` memory is that limit minus the hard eviction threshold for
-`memory.available`. Nodes on the same host share the cgroup, so use the same `--system-reserved` value for all of them.
+host's memory minus the reserved amount. The node's `allocatable` memory is that limit minus the hard eviction threshold
+for `memory.available`. Nodes on the same host share the cgroup, so use the same `--system-reserved` value for all of
+them.
 
 | Process | `oom_score_adj` |
 |---|---|
-| Keelson daemons and pod supervisors | -999 |
+| Keelson daemons, and the process that runs each pod's containers | -999 |
 | Guaranteed and `system-node-critical` pods | -997 |
 | Burstable pods | 3 to 999, depending on their requests; 999 if run without a container |
 | BestEffort pods | 1000 |
@@ -7035,10 +7059,10 @@ they might still be running. A Deployment then creates replacement pods, but a S
 removed. A pod without a controller is not replaced.
 
 If more than 55% of the nodes are unreachable, the likely cause is a network problem between the nodes and the store.
-Keelson then evicts no pods, and keeps an unreachable node's pods in their Services for 5 minutes. Time during which no
-node is Ready does not count toward the 5 minutes. Once no more than 55% of the nodes are unreachable, those nodes have
-20 seconds to reconnect. After that, their pods are removed from Services. An outage of the store itself does not count
-as missed heartbeats.
+Keelson then evicts no pods, and keeps an unreachable node's pods in their Services for 5 minutes. The 5 minutes elapse
+only while at least one node is Ready. When the share of unreachable nodes falls to 55% or less, the nodes that are
+still unreachable have 20 seconds to reconnect. After that, their pods are removed from Services. An outage of the store
+itself does not count as missed heartbeats.
 
 If you are certain that the machine is powered off, mark the node as out of service:
 
@@ -7054,12 +7078,12 @@ store. Finally, remove the taint.
 
 - Only the Eviction API and scheduler preemption respect a PodDisruptionBudget. `kubectl delete`, rollouts, taints and
   node-pressure eviction do not.
-- A budget with a percentage or `maxUnavailable` needs an expected number of pods. That number is undefined for pods of
-  Jobs, DaemonSets and other unsupported controllers, and for pods without a controller. For these pods, use an integer
-  `minAvailable`. Otherwise, `kubectl describe pdb` reports the problem. A budget with a percentage or `maxUnavailable`
-  allows no disruptions if it selects any Job pod, even a completed one.
-- An eviction atomically checks the health of at most 100 other pods. If a PodDisruptionBudget requires more healthy
-  pods, the additional pods are checked just before the eviction.
+- A budget with a percentage or `maxUnavailable` needs an expected number of pods. Keelson cannot compute that number if
+  a pod has no controller, or if its controller has no scale subresource (such as a Job or DaemonSet).
+  `kubectl describe pdb` then shows a warning. A single Job pod, even a completed one, makes the budget block all
+  evictions. For such pods, use an integer `minAvailable`.
+- The transaction that evicts a pod verifies that up to 100 other pods are still healthy. If a PodDisruptionBudget
+  requires more than 100 healthy pods, the rest are checked just before the transaction.
 - Disk eviction thresholds are not subtracted from `allocatable`.
 - Eviction is based on the host's available memory. It ignores any memory limit on the node agent's own cgroup.
 - Files in PersistentVolumeClaims and `hostPath` volumes do not count toward any pod's disk usage.
@@ -7127,9 +7151,8 @@ reports the smallest change of each type that would make the pod fit:
 ## Show details for each node
 
 With `--all`, the command also prints a table. For an unschedulable pod, each row shows a node, a filter that rejects
-the node, and the relevant values. For a pod that fits or is already running, the table shows the score that each node
-would get if the pod were scheduled again. A column header such as `NodeAffinity*2` is the name of a score plugin and
-its weight.
+the node, and the relevant values. For a schedulable or running pod, the table shows how the scheduler would score each
+node now. A column header such as `NodeAffinity*2` is the name of a score plugin and its weight.
 
 The scores use the scheduler configuration in `scheduler.yaml` in the cluster directory. To use another file, set
 `--scheduler-config`.
@@ -7261,8 +7284,8 @@ n1, n2 share one host: each node reports the host's full capacity, but usage is 
 | FREE | TOTAL minus REQUESTED, calculated for each node and then summed. |
 | PHYSICAL | The total with each host counted once. Shown only if several nodes share a host. The USED percentage is relative to this value. |
 
-One column is named after each resource, such as memory. In `keelson top nodes`, it shows the node's allocatable amount.
-In `keelson top pods`, it shows the pod's usage, and the next two columns show its request and limit.
+In `keelson top nodes`, a column with the name of a resource, such as memory, shows the node's allocatable amount. In
+`keelson top pods`, that column shows the pod's usage, and the next two columns show the pod's request and limit.
 
 `--sort-by=memory` sorts by usage, in descending order. To sort by another column, use `memory.total`, `memory.requested`,
 `memory.free` or `memory.limit`. The other resources accept the same suffixes.
@@ -7305,8 +7328,8 @@ access to logs or `exec`.
 - `top pool` includes nodes that are cordoned, tainted or not ready. Use `-l` to select nodes by label.
 - FREE in `top pool` is a sum over all nodes. A pod that requests less than FREE still might not fit on any one node.
 - `top pods` shows totals per pod. For the usage of each container, use `kubectl top pods --containers`.
-- PersistentVolumeClaims and extended resources are not shown. `top pool` identifies the disks of a host by their size,
-  so it counts two disks of the same size as one.
+- PersistentVolumeClaims and extended resources are not shown. If two nodes on one host use separate disks of the same
+  size, `top pool` counts them as one disk.
 - If a node needs more than 5 s to measure the disk usage of its pods, the node's storage usage is not shown.
 - Hollow nodes (simulated nodes that run no containers) do not serve the metrics endpoints.
 - The node metrics endpoints have no container filesystem or disk I/O metrics.
@@ -7441,8 +7464,8 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 - A cluster can have at most 4,096 sessions and 4,096 unused sign-in links. Signing in requires the store to have quorum.
 - If the API server runs without `--cluster-dir`, the Certificates view lists only the certificates named in the API
   server's flags.
-- If you configure store permissions yourself (`keelson help manual-setup`), the API server needs access to all key
-  prefixes that `keelson help roles` lists for `apiserver`.
+- If you set up the store (Keelson's equivalent of etcd) manually, grant the API server access to all key prefixes that
+  `keelson help roles` lists for `apiserver`. See `keelson help manual-setup`.
 
 """#),
   ManualPage(topic: "apiserver", aliases: ["fairness"], chapter: "Operations", title: "API server", text: #"""
@@ -7470,8 +7493,8 @@ The flags of `keelson apiserver` have the same names as those of kube-apiserver.
 | `--tls-min-version`, `--tls-cipher-suites` | Minimum TLS version, such as `VersionTLS13`, and allowed ciphers; for node agents, set the same flags with `--agent-flag` |
 | `--request-timeout`, `--log-level` | Request timeout and log verbosity |
 
-The `--apiserver-flag` values persist across restarts. Passing the option again replaces all earlier values. If a flag
-names a file, the file must exist at the same path on every control plane host.
+The `--apiserver-flag` values persist across restarts. Passing the option again replaces all earlier values. If a value
+is a file path, the file must exist at the same path on every control plane host.
 
 To start an API server manually:
 
@@ -7483,20 +7506,20 @@ keelson apiserver --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.c
 ```
 
 To forward requests to extension API servers, also set `--proxy-client-cert-file` and `--proxy-client-key-file`
-(`keelson help custom-resources`). The dashboard lists only the certificates named in these flags, unless you set
-`--cluster-dir` (`keelson help dashboard`).
+(`keelson help custom-resources`). To show all of the cluster's certificates in the web UI (`keelson help dashboard`),
+set `--cluster-dir`. Otherwise, the UI shows only the certificates that you pass to this API server.
 
-If you set a kube-apiserver security option that Keelson does not implement, the API server refuses to start. The check
-covers both flags and environment variables, such as `KEELSON_ANONYMOUS_AUTH`.
+If you set a kube-apiserver security option that Keelson does not implement, the API server refuses to start. The same
+applies if you set the option as an environment variable, such as `KEELSON_ANONYMOUS_AUTH`.
 
 ## High availability and consistency
 
 API servers are stateless, so you can run any number of them. Each API server caches all keys under `/registry/` with a
 single watch on the store, and serves requests from that cache.
 
-A read without `resourceVersion` includes every write that any API server has already acknowledged. An outdated cache
-never causes a request to be rejected. A client can resume a watch on any API server, including one that has just
-started.
+A read without `resourceVersion` includes every write that any API server has already acknowledged. An API server never
+rejects a request based on outdated data in its cache. A client can resume a watch on any API server, including one that
+has just started.
 
 ## Health checks and metrics
 
@@ -7583,8 +7606,8 @@ Each request uses one seat. If no seat is free, the request waits in a queue of 
 full or the wait exceeds a quarter of `--request-timeout`, the request fails with status 429 and a `Retry-After` header.
 Health checks and requests from the group `system:masters` are exempt.
 
-A request releases its seat as soon as it waits for a webhook, an extension API server, a node agent, watch events or a
-slow client, so it does not block other requests.
+A request releases its seat when it starts waiting for a webhook, an extension API server, a node agent, watch events or
+a slow client.
 
 ### CPU time
 
@@ -7593,9 +7616,10 @@ filters lists in chunks of 512 objects, encodes them in chunks of 128 objects or
 between chunks. It also processes initial watch events, OpenAPI documents and request bodies larger than 16 KiB in
 chunks.
 
-Priority levels get CPU time in proportion to their `nominalConcurrencyShares`, and the flows within a level are served
-round-robin. The `exempt` priority level gets CPU time as if it had 100 shares. A protobuf list must be built completely
-before it is sent, so each priority level builds at most four large protobuf lists at a time.
+Priority levels get CPU time in proportion to their `nominalConcurrencyShares`. Within a level, flows (groups of
+requests) are served round-robin. The `exempt` priority level gets CPU time as if it had 100 shares. Each priority level
+encodes at most four large protobuf list responses at a time, because each response stays in memory until it is
+complete.
 
 ### Label indexes
 
@@ -7634,8 +7658,8 @@ the key:
 
 While an object's key is unreadable, open watches receive no events for that object. Either restore the key's value with
 `keelson store put`, or delete the object by name with `kubectl delete` or `keelson delete`. Deleting an unreadable
-object skips admission control, finalizers and the grace period. If a key ends in an invalid object name, list requests
-still succeed; delete that key with `keelson store del`.
+object skips admission control, finalizers and the grace period. If the last segment of a key's path is not a valid
+object name, list requests still succeed. Delete such a key with `keelson store del`.
 
 An object written by an older Keelson version can contain an invalid value, such as a counter that exceeds 32 bits. A
 patch of that object must correct or remove the invalid field. Otherwise, the patch fails with status 422 and names the
@@ -7660,10 +7684,10 @@ If an API server crashes, its log shows the request or key that it was processin
 | RBAC privilege escalation check (compares a role with the permissions of its author) | 100 million steps, enough if the role and its author each have about 3,000 rules | 403 |
 | Consecutive Unicode combining marks | 128 | 400; 404 in a URL |
 
-The API server passes objects larger than 1,536 KiB to the store, which rejects them unless you raise its
-`--max-request-bytes`. A dry run does not reach the store, so it accepts such an object. The table's limits on stored
-objects also apply to dry runs, controllers and `keelson apply`. If an existing object exceeds these limits, you can
-still read it, delete it, or update it without enlarging it.
+Objects larger than 1,536 KiB are rejected by the store, not by the API server. To allow them, raise the store's
+`--max-request-bytes`. A dry run does not reach the store, so it accepts such an object. The other size and nesting
+limits for stored objects also apply to dry runs, controllers and `keelson apply`. If an existing object exceeds these
+limits, you can still read it, delete it, or update it without enlarging it.
 
 ## Limits
 
@@ -7785,8 +7809,8 @@ A separate process, the pod supervisor, runs each pod's containers. Pods therefo
 down, and the restarted agent reconnects to them. While the store is unavailable, the node keeps its pods running and
 restarts their containers. For eviction, shutdown, reboots and node failure, see `keelson help nodes`.
 
-The `reserve` file in the node directory occupies 4 MiB. When the disk is full, the node agent frees this space so that
-pods can still be deleted.
+The `reserve` file in the node directory (`--dir`) occupies 4 MiB. When the disk is full, the node agent frees this
+space so that pods can still be deleted.
 
 ### Enable logs and exec
 
@@ -7800,13 +7824,13 @@ is 127.0.0.1. `kubectl logs`, `kubectl exec` and other streaming requests requir
 
 ### Enable service account tokens and events
 
-The node agent requests tokens and records events through an API server. Set `--api-servers`, `--api-cacert`,
-`--api-cert` and `--api-key`. The certificate must have the common name `system:node:NAME` and the organization
-`system:nodes`.
+The node agent requests tokens and records events through an API server. Start the agent with `--api-servers`,
+`--api-cacert`, `--api-cert` and `--api-key`. The client certificate must have the common name `system:node:NAME` and
+the organization `system:nodes`.
 
-A node can get tokens only for its own pods. A node can request the token audiences that the pod's volumes specify. To
-allow another audience, grant the node the RBAC verb `request-serviceaccounts-token-audience`, with the audience as the
-resource.
+A node can get tokens only for its own pods. By default, a token's audience must be listed in one of the pod's projected
+volumes. To allow another audience, grant the node the RBAC verb `request-serviceaccounts-token-audience`, with the
+audience as the resource.
 
 ### Choose the runtime
 
@@ -7834,9 +7858,9 @@ command runs 20 hollow nodes:
 keelson agent --hollow 20 --seed 1 --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key
 ```
 
-The organization (O) of the client certificate must be `root` or the name of a store role (`keelson help roles`). That
-role must allow reading and writing `/nodes/NAME/` in the store for every hollow node. Two pod annotations control the
-simulated containers. You can change both while the pod runs:
+The `--cert` certificate needs read and write access to `/nodes/NAME/` in the store for every hollow node. Set its
+organization (O) to `root`, or to the name of a role with that access (`keelson help roles`). Two pod annotations
+control the simulated containers. You can change both while the pod runs:
 
 | Annotation | Effect |
 |---|---|
@@ -7846,7 +7870,7 @@ simulated containers. You can change both while the pod runs:
 ## Static pods
 
 The node agent runs static pods from manifest files on its host, even without a control plane. It reads the files from
-`manifests` in the node directory, or from `--pod-manifest-path`.
+`--pod-manifest-path`, by default `manifests/` under the agent's `--dir`.
 
 ```sh
 kubectl run web --image=nginx --dry-run=client -o yaml > /var/lib/keelson/nodes/n1/manifests/web.yaml
@@ -7878,7 +7902,7 @@ they do not need an image. The store members and the node agent do not run as po
 `keelson up` supervises them.
 
 To configure these pods, use the flags of `keelson up`. That command overwrites manual edits to the manifests. In a
-multi-host cluster, control plane pods connect only to the local store member if their host has one.
+multi-host cluster, control plane pods on a host that runs a store member do not connect to members on other hosts.
 
 ## Limits
 
@@ -7963,7 +7987,8 @@ CPU time covers the store and the control plane, but not the nodes.
 | A DaemonSet on 1,000 nodes becomes ready | 3.01 | 14.41 | 4.4 | 24.7 |
 | 1,000 Jobs complete | 6.86 | 56.38 | 10.5 | 99.3 |
 
-After the 1,000 Jobs, the RSS of the same processes adds up to 339 MiB for Keelson and 1,105 MiB for Kubernetes.
+After the 1,000 Jobs, the total RSS of the store and the control plane is 339 MiB for Keelson and 1,105 MiB for
+Kubernetes.
 
 ## Scheduler and large clusters
 
@@ -8035,7 +8060,7 @@ endpoint takes longer than replacing one, because the proxy must rewrite the rul
 
 ## Hosts and monitoring
 
-These scripts need `KEELSON=.build/release/keelson` in the environment.
+Before you run the following scripts, set the environment variable `KEELSON=.build/release/keelson`.
 
 | Command | Measurement | Result |
 |---|---|---|
@@ -8103,8 +8128,9 @@ command again at any time, including after an interruption.
 
 ## Enable, configure and update an add-on
 
-`keelson addon enable` applies the add-on's objects and labels them `keelson.dev/addon=NAME`. It deletes objects that
-only older versions of the add-on used. If you edited a field that the add-on sets, your edit is overwritten.
+`keelson addon enable` applies the add-on's objects and labels them `keelson.dev/addon=NAME`. It deletes objects from
+older versions of the add-on that the current version no longer needs. If you edited a field that the add-on sets, your
+edit is overwritten.
 
 Settings that you pass with `--set KEY=VALUE` are saved for later runs. `--set KEY=` resets a setting to its default.
 
@@ -8201,8 +8227,8 @@ Change a setting with `keelson addon enable monitoring --set KEY=VALUE`.
 | `max-series` | Maximum number of time series in memory | 500000 |
 | `external-url` | Base URL for the links in alerts; set it if you expose the API | `auto` (the host's own URL) |
 
-`max-series` also limits the total size of all series labels: a value of 500000 allows 500,000 KiB of labels. If a
-target's new series would exceed the series limit or the label limit, the target is reported as down.
+The labels of all series in memory can total at most `max-series` KiB (500,000 KiB by default). If a target's new series
+would exceed this size or the maximum number of series, the target is reported as down.
 
 ## Connect Grafana and other clients
 
@@ -8265,7 +8291,8 @@ spec:
 | Each endpoint | `port`, `portNumber`, `targetPort`, `scheme`, `path`, `params`, `interval`, `scrapeTimeout`, `honorLabels`, `honorTimestamps`, `relabelings`, `metricRelabelings`, `basicAuth`, `authorization`, `bearerTokenSecret` |
 | `tlsConfig` of an endpoint | `ca`, `cert`, `keySecret`, `serverName`, `insecureSkipVerify` |
 
-An unsupported field, or an invalid port, duration or regular expression, produces an Event that `kubectl describe` shows.
+If an object has an unsupported field, or an invalid port, duration or regular expression, the monitor records an Event.
+To see the Event, run `kubectl describe` on that object.
 
 Scrape credentials are read from the namespace of the PodMonitor or ServiceMonitor. A user who can create these objects
 can therefore make the monitor send any Secret in that namespace to the user's pod. The monitor has permission to list
@@ -8275,9 +8302,9 @@ all Secrets, but requests only the referenced ones.
 
 The monitor appends samples to a write-ahead log every 2 seconds, so a crash of the process loses at most 2 seconds of
 samples. The monitor converts the log into a compressed block file at startup, after two hours, or when the log reaches
-32 MiB. Each conversion also removes inactive series from memory.
+32 MiB. Each conversion also frees the memory of series that no longer receive samples.
 
-Samples get the scheduled time of the scrape as their timestamp if the delay is less than 5% of the scrape interval.
+If a scrape is late by less than 5% of the scrape interval, its samples are timestamped with the scheduled time.
 
 A sample of a constant series uses one bit on disk. Counters and gauges with few decimal places use about one byte per
 sample. Random floating-point values (17 significant digits) use up to 7 bytes. For a comparison with Prometheus, see
@@ -8332,14 +8359,15 @@ An invalid parameter or query returns status 400. A valid query that fails durin
 ### Differences from Prometheus
 
 - Native histograms and exemplars are not stored, so `histogram_count` and `/api/v1/query_exemplars` return no data.
-- In `predict_linear`, a range selector with `@` covers the same period at every query step. Prometheus 2.42 moves that
-  period with each step, and can therefore miss samples.
+- `predict_linear(x[5m] @ 1000)` reads the same five minutes of samples at every step of a range query. Prometheus 2.42
+  shifts the time range with each step, and can therefore miss samples.
 - `timestamp(x @ 100 offset 1m)` applies the offset. Prometheus 2.42 ignores the offset.
-- If several series have equal values, `topk` returns the first. Prometheus returns an arbitrary one.
+- If several series have equal values, `topk` prefers those that come first in its input. Prometheus chooses
+  arbitrarily.
 - Date functions return NaN for a timestamp that is more than 31,000 years from 1970.
-- The `timeout` parameter is ignored. Instead, a query fails if it processes too many samples (see "Limits"). For this
-  limit, `rate`, `increase` and `delta` count each sample once. Functions such as `avg_over_time` count every sample in
-  the range again at every step.
+- The `timeout` parameter is ignored. Instead, a query fails if it processes too many samples (see "Total work of a
+  query" under "Limits"). `rate`, `increase` and `delta` process each sample only once. Functions such as
+  `avg_over_time` process the entire range again at every step, so they reach the limit sooner.
 
 ### Compatibility tests
 
@@ -8352,9 +8380,9 @@ These tests send the same samples and queries to Keelson and to Debian's `promet
 from `ceph-grafana-dashboards` and 500 generated queries, each as an instant query and as a range query. The generated
 queries omit the cases in which `predict_linear` and `timestamp` differ from Prometheus.
 
-Statuses, labels and timestamps must be identical. Values may differ by 1e-9 (relative, or absolute for values below 1).
-`KEELSON_QUERY_SEED` sets the random seed for the generated queries. A non-default seed can produce larger rounding
-differences, for example in the `stddev` of timestamps.
+Both servers must return identical statuses, labels and timestamps. Values may differ by 1e-9 (relative, or absolute for
+values below 1). `KEELSON_QUERY_SEED` sets the random seed for the generated queries. A non-default seed can produce
+larger rounding differences, for example in the `stddev` of timestamps.
 
 ## Limits
 
@@ -8385,10 +8413,10 @@ differences, for example in the `stddev` of timestamps.
 | Samples in a query response | 5 million |
 | Total work of a query | Equivalent to reading one billion stored samples |
 
-The limit of 20 million samples per query excludes samples read from storage, which are read one series at a time.
+A query can read more than 20 million stored samples in total, because it loads only one series at a time.
 
 To use the kube-prometheus Grafana dashboards, also apply that project's PrometheusRules, which contain the required
-recording rules. Panels for the following metrics remain empty:
+recording rules. Dashboard panels that use the following metrics show no data:
 
 | Metrics | Reason |
 |---|---|
@@ -8465,14 +8493,15 @@ that namespace. An AlertmanagerConfig in the `keelson-monitoring` namespace rece
 
 Notifications use version 4 of the Alertmanager webhook format. Without `groupBy`, each alert is sent in a separate
 notification. With `groupBy`, the whole group is sent whenever one of its alerts changes. Notifications are repeated
-only if you set `repeatInterval`. An alert's `generatorURL` links to the current result of the rule's expression, in JSON.
+only if you set `repeatInterval`. An alert's `generatorURL` is a link that returns the current result of the rule's
+expression as JSON.
 
 If the webhook URL contains a Service name, the request is sent to one of the Service's ready endpoints.
 
 Only an AlertmanagerConfig in the `keelson-monitoring` namespace may use a webhook URL that resolves to a loopback,
 link-local or cloud metadata address. In other namespaces, such a webhook is not called, and an Event reports the
-reason. Pods that Keelson runs as host processes, without containers, have loopback addresses, so the restriction also
-applies to webhooks in such pods.
+reason. This restriction also covers webhooks served by pods that run without containers (`--runtime process`), because
+those pods have loopback addresses.
 
 ## Troubleshoot configuration errors
 
@@ -8496,19 +8525,19 @@ process does not resend notifications when it restarts. After the process restar
 minutes while it collects new samples.
 
 A notification can be delivered twice if the webhook's response is lost, or if the monitoring process is killed before
-it records the delivery. If the process is killed after it sends a new alert but before it writes `alerts.json`, it has
-no record of that alert. If that alert is resolved before the process restarts, the webhook never receives a resolved
-notification.
+it records the delivery. A resolved notification can also be lost. This happens if the process is killed between sending
+a new alert and saving it in `alerts.json`, and the alert is resolved before the process restarts.
 
 ## Limits
 
 - Silences, inhibition rules, time intervals, and receivers other than webhooks are not supported. `groupWait` and
-  `groupInterval` are ignored. To use these features, run Alertmanager and set a webhook `url` that ends in
-  `/api/v2/alerts`. Keelson then sends the alerts to that URL every minute, in the Alertmanager API format.
+  `groupInterval` are ignored. To use these features, run your own Alertmanager, and add its `/api/v2/alerts` URL as a
+  webhook in an AlertmanagerConfig. Keelson then sends the alerts to that URL every minute, in the Alertmanager API
+  format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
   can send webhook requests from the add-on's host to both local network and external addresses.
-- Templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The output of a template is
-  limited to 64 KiB.
+- Label and annotation templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The
+  output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
   total at most 64 MiB. Once the `monitoring` add-on reaches its `max-series` limit, it stores no new series.
 - The add-on reports at most 20 Events for each object update or rule group evaluation.
@@ -8593,8 +8622,9 @@ keelson registry collect        # run garbage collection immediately
 Garbage collection follows these rules:
 
 - Tagged images are kept, including all platforms of a multi-platform image.
-- An untagged image is kept for the time set in `keep-untagged` after its last push, pull or tagging.
-- A blob is kept for the time set in `push-window` after its last upload or request, even if you delete its image.
+- After an untagged image was last pushed, pulled or tagged, it is kept for the `keep-untagged` duration.
+- After a client last uploaded or requested a blob, the blob is kept for the `push-window` duration, even if you delete
+  its image.
 
 During garbage collection, pushes wait, but nodes can still pull images.
 
@@ -8609,13 +8639,13 @@ rebuild this image from the host's current packages, run `keelson addon enable r
 ## Limits
 
 - The cluster must run pods in containers (`--runtime containers`), and Service IP addresses must be reachable.
-- The registry runs on the control plane host where you enabled the add-on (on the first node, if the host runs
-  several). While that node is down or drained, you cannot push or pull images.
+- The registry runs on the control plane host where you enabled the add-on. If that host runs several nodes, the
+  registry uses the first. While that node is down or drained, you cannot push or pull images.
 - Only the cluster's pods and nodes can reach the registry. From another machine, use `kubectl port-forward`, and map
   `registry.keelson-registry.svc` to 127.0.0.1 in `/etc/hosts`.
 - All registry clients share one password. To rotate it, disable the add-on and enable it again; the images are retained.
-- If you set `keep-untagged` to a duration, an untagged image that is not pulled for that long is deleted, even if pods
-  reference it by digest.
+- If you set `keep-untagged` to a duration, garbage collection deletes untagged images that have not been pulled for
+  that long. This includes images that pods reference by digest.
 - With the default setting `keep-untagged=forever`, deleting a multi-platform image (its image index) does not delete
   its per-platform images. Delete them separately.
 - If a push lasts longer than the `push-window` setting, the registry may reject its manifest. Incomplete uploads are
@@ -8704,8 +8734,8 @@ deploys built images by digest.
 - Build pods are rejected in namespaces that enforce the `restricted` Pod Security Standard. If a namespace has a CPU or
   memory quota, add a LimitRange that sets default requests and limits.
 - Built images have no layer history for `docker history`.
-- There is no build cache. The `vfs` storage driver of buildah makes a full copy of the base image for each of the
-  image's layers.
+- There is no build cache. Builds need disk space for one full copy of the base image per layer (buildah's `vfs` storage
+  driver).
 - buildah 1.28 in Debian 12 does not support here-documents, and `COPY --link` is treated as a plain `COPY`.
 - buildah 1.28 discards files that a `RUN` instruction writes to a previously declared `VOLUME`, so put `VOLUME` last.
 - If `RUN --mount` has a relative `target`, the Dockerfile must set `WORKDIR`, even if the base image sets it.
@@ -8742,9 +8772,9 @@ keelson pipeline run web --revision v1.2     # run the pipeline for a commit, ta
 keelson pipeline approve web                 # approve a release, if deploy.approval is Manual
 ```
 
-`logs`, `run` and `approve` show the progress of a release (one run of the Pipeline). They return when the release
-finishes, needs approval, or waits for you to promote a canary rollout. If the release fails or a newer release
-supersedes it, they exit with code 1.
+The `keelson pipeline` subcommands `logs`, `run` and `approve` show the progress of a release (one run of the Pipeline).
+They return when the release finishes, needs approval, or waits for you to promote a canary rollout. If the release
+fails or a newer release supersedes it, they exit with code 1.
 
 ## Releases and stages
 
@@ -8883,7 +8913,7 @@ The rollout steps are skipped when a Deployment is first created, and whenever t
 
 ## Configure a strategy
 
-The annotation can contain a complete strategy, which uses the field names of Argo Rollouts:
+The `keelson.dev/strategy` annotation can contain a complete strategy, with the field names of Argo Rollouts:
 
 ```yaml
 metadata:
@@ -8957,7 +8987,7 @@ The new version is **rolled back** if a check fails, if you run `keelson rollout
 within `progressDeadlineSeconds`. The traffic weight of the new version is immediately set to 0, and the pod template is
 reverted to the stable version.
 
-`kubectl get rollouts` then shows `Degraded` until you deploy another version or clear the failure with
+After a rollback, `kubectl get rollouts` shows `Degraded` until you deploy another version or clear the failure with
 `keelson rollout promote`. To retry the failed version, apply its manifest again.
 
 ## Use a Rollout object
@@ -9005,12 +9035,11 @@ generates a Rollout that reports the status. In both cases, edit and scale only 
 While the add-on's process is down, the traffic weights remain in effect and you can still scale Deployments. New versions
 are not rolled out until the process is running again.
 
-If you disable the add-on or remove the annotation, the Deployment uses standard rolling updates **without analysis
-checks**. A rollout that is in progress also completes as a standard rolling update. To roll it back instead, run
-`keelson rollout abort` first.
+If you disable the add-on or remove the `keelson.dev/strategy` annotation, the Deployment uses standard rolling updates
+**without analysis checks**. A rollout that is in progress also completes as a standard rolling update. To roll it back
+instead, run `keelson rollout abort` first.
 
-After you disable the add-on, a Deployment that was generated from a Rollout keeps running, but changes to the Rollout
-have no effect.
+After you disable the add-on, changes to a Rollout object have no effect, but its Deployment keeps running.
 
 ## Limits
 
@@ -9019,11 +9048,12 @@ have no effect.
 - The cluster must have capacity for twice the number of replicas.
 - Deployments with the `Recreate` strategy are not supported.
 - A Service that is created or replaced during a rollout briefly has no traffic weights.
-- If a tool such as a GitOps controller continuously reapplies your manifests, the failed version is rolled out again
-  after every rollback.
+- If a tool such as a GitOps controller continuously reapplies your manifests, a version that was rolled back is rolled
+  out again each time.
 - `kubectl rollout undo` also restores the strategy annotation of the target revision. If that revision had no such
-  annotation, the current one is removed.
-- A user who can annotate a Deployment can run a Job in its namespace, by adding the Job to the strategy's analysis.
+  annotation, the annotation is removed from the Deployment.
+- Permission to annotate a Deployment also lets a user run any Job in that namespace, because the strategy annotation
+  can define a Job as an analysis check.
 - A Prometheus query in an analysis can read the metrics of all namespaces, as any pod can.
 - AnalysisTemplates, experiments, header-based routing and a user-defined `workloadRef` are not supported.
 - Each list of steps or checks can have at most 100 entries.
@@ -9163,8 +9193,9 @@ services and returns the service's exit code.
 If the directory DIR contains a Compose file, `keelson app new DIR` is equivalent to `compose up --build --wait`.
 
 `down` removes the services that the Compose files declare for the active profiles. To remove the project's other
-services too, add `--remove-orphans`. `down -v` deletes a named volume only if the files declare it and nothing else
-uses it. As in Docker, `keelson compose -p NAME down` without `-f` reads no Compose file and removes the entire project.
+services too, add `--remove-orphans`. `down -v` deletes a named volume only if the Compose files declare it and it is no
+longer in use. As in Docker, `keelson compose -p NAME down` without `-f` reads no Compose file and removes the entire
+project.
 
 ## Supported file formats
 
@@ -9250,10 +9281,11 @@ first save the data and run `down`.
 - Static IP addresses, volume drivers, GPUs, lifecycle hooks, `devices` without `privileged`, and group names in
   `group_add` are rejected.
 - An image's `HEALTHCHECK` is not run. A service without a `healthcheck` is considered healthy as soon as it is running.
-- If a service has anonymous volumes and several replicas, its name can have at most 52 characters. Its replicas have
-  the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.
-- `up` enforces the startup order, detects `VOLUME` paths and copies the image's files into new volumes. If you apply
-  the manifests from `--dry-run` instead, these steps are skipped. After a reboot, all services start at the same time.
+- If a service has anonymous volumes and several replicas, the service name can have at most 52 characters. Its replicas
+  have the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.
+- `up` starts services in `depends_on` order, creates volumes for an image's `VOLUME` paths, and copies the image's
+  files into new volumes. If you apply the manifests from `--dry-run` instead, these steps are skipped. After a reboot,
+  all services start at the same time.
 - Copying files into a new volume requires `sh` and `cp` in the image. If either is missing, `up` prints a warning.
 - Most `sysctls` work only if the node allows them, for example with
   `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
@@ -9317,16 +9349,17 @@ warning with its line number.
 | Health check | A readiness probe and a liveness probe. |
 | Secret, config | A Secret or ConfigMap in the namespace `swarm`. |
 
-For each deployed version of a secret or config, Keelson creates an immutable copy in the service's namespace. The
-copies remain until you remove the original, for example with `keelson secret rm`.
+When you deploy a service, Keelson creates an immutable copy of each of its secrets and configs in the service's
+namespace. Copies of earlier versions remain until you remove the secret or config, for example with
+`keelson secret rm`.
 
-Within a stack, a service name and its aliases resolve to the IP addresses of the service's healthy tasks (pods), on
-which every port is reachable. If clients cache DNS results, as nginx does, give the service a stable virtual IP: list
-its ports under `expose` or use `--expose`.
+Within a stack, a service name and its aliases resolve to the IP addresses of the service's healthy tasks (pods).
+Clients in the stack can connect to any port. If a client, such as nginx, caches DNS results, the service that it calls
+needs a stable virtual IP. To get one, list that service's ports under `expose` or use `--expose`.
 
 The names `a_b` and `a-b` map to the same Kubernetes name. Keelson rejects a stack, service, volume or network whose
-name conflicts in this way. As in Swarm, data in an image's `VOLUME` is deleted with the task unless you mount a named
-volume there.
+name conflicts in this way. As in Swarm, deleting a task deletes the data in the image's `VOLUME` paths, unless a named
+volume is mounted there.
 
 ## Rolling updates and rollbacks
 
@@ -9346,31 +9379,31 @@ replaces the tasks that use it. `service rollback` restores the previous content
 | `failure_action: pause` | The update pauses until the failed task is ready. The `keelson` command, if still running, exits with code 1. |
 | `failure_action: rollback` | The `keelson` command, if still running, rolls back the update at the first failure. |
 
-`failure_action: rollback` also works after the `keelson` command has exited: a replicated service is rolled back after
-5 minutes without progress. In this case, global services are not rolled back.
+After the `keelson` command exits, `failure_action: rollback` applies only to replicated services, not to global
+services. The update is then rolled back if it makes no progress for 5 minutes.
 
 ## Limits
 
-- A new node serves NodePorts immediately. It serves published ports outside the NodePort range only after you run
-  `keelson node update NAME` or next deploy a service.
+- A new node serves NodePorts immediately. To make it serve published ports outside the NodePort range, run
+  `keelson node update NAME` or deploy any service.
 - Ports are published on the node addresses. In a cluster created with `keelson up`, these addresses are reachable only
   from the host that runs the cluster. To also publish ports on that host's public IP address, add the address as a node
   label: `keelson node update --label-add keelson.dev/mesh-address=192.0.2.5 n1`.
-- A published port intercepts traffic for any host process that listens on the same address and port. Keelson therefore
-  refuses to publish port 22 or the default ports of its components, such as 2379 and 6443.
+- If a host process listens on the address and port that a service publishes, the service receives the traffic instead.
+  Keelson therefore refuses to publish port 22 or the default ports of its components, such as 2379 and 6443.
 - From another stack, the service `web` in the stack `shop` has the hostname `web.shop`. `shop_web` and `tasks.web` do
-  not resolve. Other stacks can reach only a service's published ports, unless the service uses a network declared as
-  `external`.
+  not resolve. Unless a service uses an `external` network, other stacks can connect only to its published ports.
 - Programs that use the Docker socket, such as Traefik's Docker provider, do not work.
 - A named volume is stored on one node, and all tasks that use the volume run on that node. Global services must use
-  bind mounts. Deploying a service waits until the image's files have been copied to each new volume.
+  bind mounts. A new volume is initialized with the image's files at the mount path, and the deployment waits for this
+  copy.
 - `stack rm` does not delete volumes or the namespace that contains them. Use `kubectl delete namespace` to delete both.
 - A failed task is restarted in the same pod, with no limit on the number of restarts. Job modes and the restart
   condition `none` are rejected.
-- `ps` lists only current tasks, numbered by age. To view deleted tasks, use `keelson gone` (`keelson help gone`).
-  Templates such as `{{.Task.Slot}}` are not expanded.
+- `ps` lists only current tasks. It numbers them from oldest to newest, so a task's number can change. To view deleted
+  tasks, use `keelson gone` (`keelson help gone`). Templates such as `{{.Task.Slot}}` are not expanded.
 - Image tags are not resolved to digests. If the tag is `latest`, each new task pulls the image again. Deploying an
-  unchanged stack file creates no new tasks; use `service update --force` instead.
+  unchanged stack file creates no new tasks. To force new tasks, run `service update --force`.
 - `max_replicas_per_node` is enforced only if its value is 1. A node set to `--availability pause` still runs new tasks
   of global services.
 - `node promote` and `node demote` are not supported.
@@ -9477,7 +9510,7 @@ You can use `kubectl logs`, `kubectl exec` and `keelson why` on these objects. I
 kubectl, the add-on reverts the change.
 
 The add-on records each change to apps or groups in a MarathonDeployment object, so deployments resume after a crash.
-**Do not delete MarathonDeployment objects**, because deleting one reverts its change.
+**Do not delete MarathonDeployment objects**, because deleting one undoes the change that it records.
 
 Apps keep running when you disable the add-on. To remove the apps and their data too, run
 `kubectl delete namespace marathon` before `keelson addon disable marathon`.
@@ -9528,8 +9561,9 @@ Kubernetes equivalent, are rejected with status 422. The response contains the f
 - A task's `version` changes only when an app update replaces the tasks, so it can be older than the app's `version`.
 - Labels for marathon-lb and VIPs have no effect. See `keelson help ingress` and `keelson help load-balancers` instead.
 - These fields are stored and returned, but have no effect: `backoffSeconds`, `backoffFactor`, `maxLaunchDelaySeconds`,
-  `residency`, `ipAddress`, network names, the roles `*` and `slave_public`, `expungeAfterSeconds`, `ignoreHttp1xx`,
-  `preserveLastResponse`, `cache`, the number in a `GROUP_BY` constraint, and the Docker parameter `label`.
+  `residency`, `ipAddress`, `expungeAfterSeconds`, `ignoreHttp1xx`, `preserveLastResponse` and `cache`. The same is true
+  of network names, the roles `*` and `slave_public`, the number in a `GROUP_BY` constraint, and the Docker parameter
+  `label`.
 
 ## Limits
 
@@ -9538,8 +9572,8 @@ Kubernetes equivalent, are rejected with status 422. The response contains the f
 - An app can have at most one health check, one readiness check, 100 ports and 200 dependencies. An app with a persistent
   volume can have only one instance.
 - A request body can be at most 2 MiB. The app definitions that one request changes can total at most 1 MiB.
-- The add-on keeps the app versions from the last 1,000 deployments. Of the older versions, it keeps only the newest one
-  of each app.
+- The add-on keeps the app versions from the last 1,000 deployments. From earlier deployments, it keeps only each app's
+  most recent version.
 - A client of the event stream is disconnected if it falls 8 MiB behind. The API allows 1,000 connections and queues at
   most 256 write requests.
 - Marathon pods, the web UI, event callbacks, `DELETE /v2/leader` and plain-text task lists are not supported.
@@ -9620,26 +9654,25 @@ A framework that uses `mesoshttp` runs without code changes if you set the maste
 | Task | A pod in the namespace `mesos`. The pod is deleted when the framework acknowledges the final status. |
 
 The pod that reserves an offer's resources never starts a container, so the statuses `Pending` and `ErrImageNeverPull`
-are normal for it. After the pod of a task is deleted, `keelson gone` shows the end of its log.
+are normal for it. To read the end of a task's log after its pod is deleted, run `keelson gone`.
 
 ## Resource offers
 
 The free resources of a node are offered to the framework with the lowest dominant share. The dominant share is the
-largest fraction of any cluster resource that the framework's tasks and outstanding offers use. If a framework lets an
-offer expire, other frameworks take precedence until that framework accepts or declines an offer.
+largest fraction of any cluster resource that the framework's tasks and outstanding offers use. A framework that lets an
+offer expire gets the lowest priority for offers until it accepts or declines one.
 
-Each offer has a placeholder pod that reserves the resources. The offer is sent after this pod is bound to a node. The
-node terminates the placeholder pod after 30 s, even if the add-on is not running. The framework receives `RESCIND` one
-second before the pod is terminated.
+Each offer has a placeholder pod that reserves the resources. The offer is sent after this pod is bound to a node. After
+30 s, the node terminates this pod, so the resources are released even if the add-on is down. The framework receives
+`RESCIND` one second before the pod is terminated.
 
-Task pods have the priority 1,000,000,000 and do not preempt other pods. The add-on creates them before it deletes the
-placeholder pod that reserves the offered resources. Only system-critical pods can therefore take those resources before
-the tasks do.
+Task pods have the priority 1,000,000,000 and do not preempt other pods. The add-on creates the task pods before it
+releases the offered resources. Only system-critical pods have a higher priority and can take those resources first.
 
 If a non-Mesos pod needs resources that an offer reserves, the pod stays pending until the offer is accepted, is
-declined or expires (at most 30 s). The pod is then scheduled before any new offer is made. If the pod has a priority
-above 0 and can preempt other pods, the offer is rescinded immediately. A framework that has no tasks to launch should
-call `SUPPRESS`.
+declined or expires (at most 30 s). The pod is then scheduled before any new offer is made. However, a pod with a
+priority above 0 does not wait: the offer is rescinded immediately, unless the pod has `preemptionPolicy: Never`. A
+framework that has no tasks to launch should call `SUPPRESS`.
 
 ## Scheduler API calls
 
@@ -9655,8 +9688,8 @@ call `SUPPRESS`.
 | `REQUEST` | Ignored. |
 
 After a framework disconnects, its tasks keep running for `failover_timeout`. After the add-on restarts, frameworks have
-at least 10 minutes to reconnect before their tasks are stopped. The add-on sends the framework a heartbeat after each
-batch of events, and after 15 s without events.
+at least 10 minutes to reconnect before their tasks are stopped. The add-on sends a `HEARTBEAT` event after each batch
+of other events, and every 15 s while idle.
 
 A task can specify a `command` with environment variables, and a `DOCKER` or `MESOS` container with a Docker image. A task
 without an image runs in `busybox`. To change this default, enable the add-on with `--set image=NAME`.
@@ -9674,8 +9707,8 @@ without an image runs in `busybox`. To change this default, enable the add-on wi
 - Task groups are rejected with status 400, as are calls and operations not listed in "Scheduler API calls".
 - A framework has the same control over pods as the user whose token it sends. For example, it can run a process
   directly on the host with the image `none`; see `keelson help pods`.
-- An offer contains at least 0.01 CPUs and 32 MiB of memory. An offer reserves room for only one pod under the node's
-  pod limit, even if the framework launches several tasks from it.
+- An offer contains at least 0.01 CPUs and 32 MiB of memory. An offer counts as one pod toward the node's maximum number
+  of pods, so additional tasks from the same offer might not fit on the node.
 - There can be at most 200 frameworks, with 10,000 tasks each. Names and IDs can be at most 255 bytes long.
 
 """#),
@@ -9728,8 +9761,8 @@ Keelson follows the "functional core, imperative shell" pattern. A **core** is a
 ordered list of effects. A core never reads a clock, generates random numbers, opens a socket or writes a log. Its **shell**
 supplies the time and random seeds, and performs the effects. `CoreHost` runs a core on an event loop.
 
-Raft, the write-ahead log, the key space, the store client, HTTP/2 connections, every reconciler, the reconciler
-runtime, the API server and the node agent are all cores (logic without I/O or a clock). Their tests therefore never
+These parts are cores (logic without I/O or a clock): Raft, the write-ahead log, the key space, the store client, HTTP/2
+connections, every reconciler, the reconciler runtime, the API server and the node agent. Their tests therefore never
 wait for real time to pass. The simulator runs the real store members and clients with a simulated clock, disk and
 network, all determined by a random seed.
 
@@ -9769,8 +9802,8 @@ targets mostly wait for other processes, and optimization would multiply their c
 lists the unoptimized targets; put CPU-intensive code elsewhere.
 
 Functions with hundreds of callers, such as JSON lookups and validators, are marked `@inline(never)` to reduce compile
-time. Large fields of frequently copied values are marked `@Indirect` or `@IndirectOptional`, because each reference in
-a value adds generated code to every copy.
+time. Large fields of frequently copied values are stored on the heap (`@Indirect` or `@IndirectOptional`). Otherwise,
+each copy would need code to retain every reference in those fields.
 
 ## How a write reaches the store
 
@@ -9802,8 +9835,9 @@ entry's bytes directly to files and sockets, and encodes each Raft append messag
 5. The node agent starts the pod and writes a status report.
 6. A reconciler merges the node agent's status report into the Pod object.
 
-Steps 3 to 6 each take one watch event and one transaction. With the transaction in step 2, starting a pod takes five
-store revisions. A Kubernetes Event is written in the same transaction as the change that it describes.
+Starting a pod takes five store revisions: one transaction for each step from creating the Pod (2) to updating its
+status (6). A watch event triggers each of steps 3 to 6. A Kubernetes Event is written in the same transaction as the
+change that it describes.
 
 The scheduler caches data between scheduling runs. Its `ViewIndex` contains each node's total resource requests and the
 pending pods. Pods with the same scheduling requirements share a queue. `ViewIndex` is only an optimization. Everything
@@ -9814,8 +9848,8 @@ tokens, sandbox, network and volumes, and builds the specification for each run 
 specifications to a desired-state file. The pod supervisor runs the containers and writes an observed-state file, which the
 node agent uses for probes and pod status.
 
-`PodPrerequisites` does not store its progress on disk. Each step reuses any mounts, files or network interfaces that
-already exist, so a restarted node agent can repeat all steps.
+The node agent does not save its progress in preparing a pod. Each step reuses any mounts, files or network interfaces
+that already exist, so a restarted node agent can repeat all steps.
 
 ## How a Service is implemented
 
@@ -9846,54 +9880,54 @@ resume watches.
 - **Every write of a leader is fenced.** Each transaction checks that the leader's election key still exists and is the
   oldest key in that election. If a leader is paused until its lease expires, the store rejects its later writes.
 - **A leader resigns if the response to a write is lost.** If the write was already committed, the next leader sees it.
-  If the write arrives later, the store rejects it. Similarly, every write of a node agent is conditional on the
-  revision of the store key that holds the agent's heartbeat. After a lost response, the agent rewrites that key, so the
-  store rejects the delayed write.
+  If the write arrives later, the store rejects it. A node agent's write succeeds only if the revision of the agent's
+  heartbeat key is unchanged. After a lost response, the agent rewrites that key, so the store rejects the delayed
+  write.
 - **A new leader starts work only after its caches reach the store revision at which it was elected.** Before a
   reconciler processes an object again, it waits until its previous writes appear in the caches.
 - **A transaction changes at most one object of each kind.** All objects in a transaction get the same
   `resourceVersion`. If two were of the same kind, a watch that resumed after the first would miss the second.
-- **A reconciler records each call to an external system (`ExternalCall`) in the store before making it.** The store can
-  reject a former leader's writes, but cannot block its calls, for example to a cloud provider. A new leader waits until
-  the recorded calls have timed out.
+- **A controller records each external call in the store before making the call** (`ExternalCall`). The store can reject
+  a former leader's writes, but cannot block its calls, for example to a cloud provider. A new leader waits until the
+  recorded calls have timed out.
 
 ### Store
 
 - **Lease expiry is based on timestamps in the Raft log.** A lease expires when a member applies a Raft log entry whose
   timestamp is past the lease's deadline. All members therefore expire a lease at the same entry, and the clock of a
   stalled leader has no effect.
-- **Corruption is distinguished from an interrupted write.** The offset up to which the write-ahead log is durable is
-  saved in each batch of log entries and in the file `log-end`. An invalid batch after that offset is discarded with a
-  warning. An invalid batch before that offset is corruption.
+- **Corruption is distinguished from an interrupted write.** A member records the offset up to which its write-ahead log
+  is synced, both in each batch of log entries and in the file `log-end`. An invalid batch after that offset is
+  discarded with a warning. An invalid batch before that offset is corruption.
 - **Corrupted data on a member's disk causes the member to restart.** As in a crash, its pending writes and messages are
   lost. A corrupted checkpoint (a snapshot on disk) can be replaced with a copy from any peer. If the log is corrupted,
   the member gets a new ID, because the log might no longer show how it voted in Raft elections.
 - **A member that has lost data gets a new ID.** Copying data from its peers does not restore its record of how it voted
-  in Raft elections. A member also gets a new ID if its data is older than its peers expect, for example after a disk
-  snapshot is restored.
+  in Raft elections. A member also gets a new ID if it lacks writes that it acknowledged earlier, for example after a
+  disk snapshot is restored.
 - **A failed disk sync stops the member**, because it is then unknown which data is durable.
 - **Raft uses pre-vote, check-quorum and read index.** Entries are committed in batches, and are sent to followers without
   waiting for earlier acknowledgments.
 - **Values stay in their serialized form.** The revision history is split into immutable 1 MiB segments, and a B-tree
   maps each key to its revisions. A checkpoint (a snapshot on disk) therefore writes each segment only once. A segment
-  is rewritten only when compaction has left a quarter of it unused.
-- **The store reads its revision history once for all watchers that have fallen behind.** Thousands of nodes can fall
-  behind at the same time, and each of them needs only a few records.
+  is rewritten only when compaction has made a quarter of its data obsolete.
+- **Watchers that have fallen behind share one scan of the revision history.** Separate scans would be wasteful:
+  thousands of nodes can fall behind at once, and each needs only a few records.
 
 ### API and admission
 
 - **All writes use the same admission code**, whether they come from kubectl, a controller or `keelson apply`. All quotas that
   apply to an object are charged in the transaction that creates it.
 - **Quota updates are pipelined.** A process does not wait for its previous transaction, but computes the new
-  ResourceQuota usage from that transaction's expected result. Each transaction is conditional on the expected usage
-  instead of on a revision. Many create requests can then be in flight, and the store still checks each one. While these
-  transactions are in flight, other processes cannot update the quota. To let them do so, the process stops pipelining
-  after 16 consecutive round trips to the store. The writes that grant a node access to ConfigMaps and Secrets are also
-  pipelined.
+  ResourceQuota usage from that transaction's expected result. Each transaction succeeds only if the stored usage equals
+  that expected result; it does not compare revisions. Many create requests can then be in flight, and the store still
+  checks each one. While these transactions are in flight, other processes cannot update the quota. To let them do so,
+  the process stops pipelining after 16 consecutive round trips to the store. The same method is used for the store keys
+  that grant nodes access to ConfigMaps and Secrets.
 - **The API server processes a write again after it calls an admission webhook.** `ObjectRegistry` performs no I/O, so
   it throws an error that describes the required webhook call. The API server makes the call, saves the response, and
-  runs the write again with the same time and random seed. If the object has not changed since the first run, the
-  webhook request is identical, so the saved response is used.
+  runs the write again with the same time and random seed. The second run uses the saved response, unless the object has
+  changed since the first run.
 - **A reconciler commits its own writes, even if they need admission webhooks.** An API server only calls the webhooks
   and returns the resulting transaction to the reconciler. The reconciler sends the transaction to the store, which
   checks the reconciler's permissions and leadership. The store responds directly to the reconciler, so an API server
@@ -9904,7 +9938,7 @@ resume watches.
 ### Memory and strings
 
 - **Processes limit the memory that they retain.** Large blocks of freed memory are returned to the operating system
-  immediately. Store members retain only 1 MiB of compacted log entries, and caches store small ConfigMaps, Secrets and
+  immediately. Store members retain only 1 MiB of compacted log entries. Caches store small ConfigMaps, Secrets and
   Events in serialized form.
 - **Large values are shared.** Swift copies a struct field by field, and one run of a reconciler can read thousands of
   objects. Object metadata and derived fields are therefore immutable classes, and hot loops use `mutating` methods,
@@ -9917,10 +9951,9 @@ resume watches.
 
 - **Certificate rotation depends only on the certificate files and the clock.** Each rotation step renames a single
   file, so any process can resume an interrupted rotation.
-- **A host in a multi-host cluster is managed like a single-host cluster** that contains only the processes of that
-  host. `up`, `down`, `status` and `upgrade` therefore use the same code in both cases. Processes receive server
-  addresses only through flags. When an address changes, the host's `keeper` daemon restarts the processes with the new
-  flags.
+- **Each host manages only its own processes.** `up`, `down`, `status` and `upgrade` therefore use the same code in
+  single-host and multi-host clusters. Processes receive server addresses only through flags. When an address changes,
+  the host's `keeper` daemon restarts the processes with the new flags.
 - **Failover of the API server's virtual IP address does not use the store.** If the address were assigned through a
   store lease, failover might have to wait for a store leader election and then for the lease to expire.
 
@@ -9960,7 +9993,7 @@ resume watches.
 # Reconcilers
 
 A reconciler is Keelson's equivalent of a Kubernetes controller. After every change, it compares the desired state with
-the observed state and returns the writes that are needed. Reconcilers run in `keelson controller-manager` and
+the observed state and updates objects to make them match. Reconcilers run in `keelson controller-manager` and
 `keelson scheduler`, which `keelson up` starts for you. To run all or selected reconcilers manually:
 
 ```sh
@@ -9977,8 +10010,8 @@ host. For the connection defaults, see `keelson help sidecars`.
 You can run any number of replicas of both processes. Each reconciler has its own leader among the replicas, elected
 through a key under `/election/<reconciler>/` with a 10 s lease. Standby replicas keep their caches up to date.
 
-The `dispatcher`, `pod-status` and `mirror-pods` reconcilers do not use leader election. They are active in every
-replica, so that a failover never delays the start of pods.
+The reconcilers that send pods to nodes and process the nodes' pod reports (`dispatcher`, `pod-status` and
+`mirror-pods`) do not use leader election. They run in every replica, so a failover never delays pod startup.
 
 ## Health checks and metrics
 
@@ -9988,8 +10021,8 @@ scheduler. If the default port is in use, the process chooses a free port and lo
 
 ## API server flags
 
-Reconcilers access the store directly, but the following controller manager flags supply the API servers' addresses and
-CA certificates:
+Some reconcilers need the API servers' addresses or CA certificates. Set these with the following controller manager
+flags:
 
 | Flag | Used by |
 |---|---|
@@ -10091,15 +10124,15 @@ fatal: crashed while processing reconciler job revision 812 key /registry/jobs/d
 Other components also log what they were processing when they crashed: a request (API server), a pod (node agent) or a
 Service (proxy).
 
-`keelson up` and `keelson init` start each controller manager and scheduler with `--lease-file FILE`. With this flag,
-the process saves its leader election lease in `FILE`. If it crashes, it records the running reconciler and the object's
-store key in `FILE.crashes`. The process also aborts if reconciling one object takes over 10 s of CPU time. Termination
-by SIGKILL is not recorded as a crash.
+`keelson up` and `keelson init` start each controller manager and scheduler with `--lease-file FILE`. The process saves
+its leader election lease ID in `FILE`, so that after a restart it does not wait for the lease to expire. If the process
+crashes, it records the running reconciler and the object's store key in `FILE.crashes`. The process also aborts if
+reconciling one object takes over 10 s of CPU time. Termination by SIGKILL is not recorded as a crash.
 
 If a process crashes twice while reconciling the same store key, it quarantines the key: the reconciler skips that
 object and records a `Quarantined` event. The metric `keelson_component_quarantined_keys` counts these keys. The
-quarantine ends when the object changes or is deleted, or when a newer Keelson binary starts. If the key does not refer
-to an existing object, the quarantine ends after 5 minutes.
+quarantine ends when the object changes or is deleted, or when a newer Keelson binary starts. If no object exists at
+that key, the quarantine ends after 5 minutes.
 
 ## Limits
 
@@ -10127,12 +10160,12 @@ depend on the node agent or the store.
 Each pod supervisor is forked from the node's `keelson supervisor-template` process, so the supervisors share most of their
 memory.
 
-For its first 10 seconds, a pod supervisor executes runc from a read-only in-memory copy. Containers cannot overwrite
-this copy, so runc skips its own protection of the binary and starts them faster. When runc runs from the copy, `ps`
-shows a number instead of the name `runc`. When runc is updated, the copy is replaced for new pods.
+For its first 10 seconds, a pod supervisor executes runc from a read-only in-memory copy. Containers start faster this
+way, because runc does not need to protect its binary from being overwritten by a container. When runc runs from the
+copy, `ps` shows a number instead of the name `runc`. After you update runc, new pods use the new version.
 
 A node starts as many pods at a time as it has CPUs, but at least two. A pod counts toward this limit until its first
-container starts, for at most 250 ms. A pod that is waiting for an image or a Secret does not count. While pods are
+container starts or 250 ms have passed. A pod that is waiting for an image or a Secret does not count. While pods are
 starting, the node agent delays sending Events by up to 3 seconds.
 
 ## The pod directory
@@ -10142,7 +10175,7 @@ the pod. For the data that Keelson retains about deleted pods, see `keelson help
 
 | Path | Contents |
 |---|---|
-| `desired` | The pod as last read from the store (JSON) |
+| `desired` | The Pod object, as the node agent last read it from the store (JSON) |
 | `orders` | The desired state that the node agent writes for the pod supervisor (JSON) |
 | `record` | The observed state of each container: its attempt number, and its PID or exit status (JSON) |
 | `lock`, `supervisor.log` | The pod supervisor's PID and its error log |
@@ -10176,8 +10209,9 @@ container keeps the logs of its last two attempts. Log lines are lost while the 
 
 ## Termination reasons and exit codes
 
-When a container exits, the pod supervisor deletes the files that the container wrote outside its volumes. Until the
-deletion finishes, the supervisor neither reports the exit nor writes the logs of the pod's other containers.
+When a container exits, the pod supervisor deletes the files that the container wrote outside its volumes. The
+supervisor reports the exit only after the deletion finishes. During the deletion, logging pauses for the pod's other
+containers.
 
 | Reason | Exit code | Meaning |
 |---|---|---|
@@ -10187,14 +10221,14 @@ deletion finishes, the supervisor neither reports the exit nor writes the logs o
 | `ContainerStatusUnknown` | 137 | The exit status could not be determined. |
 | `NodeShutdown` | Any | The pod supervisor received SIGTERM (containers then have 10 seconds to exit), or the host rebooted. |
 
-For `Completed` and `Error`, the termination message is the last 4 KiB of the file at `terminationMessagePath`. A
-message that `FallbackToLogsOnError` takes from the log contains the last 80 lines, up to 2 KiB.
+For `Completed` and `Error`, the termination message is the last 4 KiB of the file at `terminationMessagePath`. If
+`FallbackToLogsOnError` applies, the message is the last 80 log lines, up to 2 KiB.
 
 ## Exec and attach sessions
 
 When a client disconnects, an `exec` command with a terminal receives SIGHUP. A command without a terminal keeps
-running, and has one hour to read the input that the client already sent. Any further output from the command and its
-background processes is discarded.
+running. Input that the client already sent stays available to the command for one hour. Any further output from the
+command and its background processes is discarded.
 
 A slow client slows down its `exec` command, but never a container. An `attach` session closes when the client falls 8 MiB
 behind the container's output. A pod supports up to 128 concurrent sessions.
@@ -10216,16 +10250,16 @@ restart count, even after a power loss.
 | A pod supervisor | Sessions are closed. Output that was read but not yet logged, such as a partial line, is lost. |
 
 If a pod supervisor is killed, the node agent immediately starts a new one, which adopts the running containers. If the
-new supervisor is killed in its first 10 seconds, the agent restarts it with a backoff of 1 second, then 2 seconds, and
-so on. While no supervisor is running, each output stream buffers up to 64 KiB. When that buffer is full, the
-container's writes block. A container that was terminating gets its full grace period again.
+new supervisor is killed in its first 10 seconds, the agent restarts it with an exponential backoff from 1 second to 60
+seconds. While no supervisor is running, each output stream buffers up to 64 KiB. When that buffer is full, the
+container's writes block. If a container was terminating, the new supervisor restarts the grace period.
 
 ## Limits
 
 - If a container exits while no pod supervisor is running, the container's buffered output is lost.
 - If a pod supervisor is killed, the node agent records the containers' exit codes instead. If the agent also restarts,
-  an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. Linux 6.15 or later prevents this
-  loss for containers that are still running when a replacement supervisor starts.
+  an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. On Linux 6.15 or later, an exit
+  code can be lost only if the container exits before the new supervisor starts.
 - If the pod supervisor is killed while it is starting a container, the start fails and the container's command does not
   run.
 - Early Keelson releases ran pods without containers. An upgrade from such a release kills the processes of existing
@@ -10271,9 +10305,10 @@ Tests/EndToEnd/run --slice HEAD                   # run the slow tests that CI s
 Tests/EndToEnd/run --whole hosts/test_join        # run at full size, with the strictest time limits
 ```
 
-The test runner omits slow tests by default, but runs them if your filter matches only slow tests. The runner prints its
-log directory and ends with a list of failures. On first use, it installs the required PyPI packages in `.build`.
-`--slice` runs a subset of the slow tests. The subset can include Swift tests, so run `Tests/run build` first.
+The test runner skips slow tests, unless all tests that match your argument are slow. The runner prints its log
+directory and ends with a list of failures. On first use, it installs the required PyPI packages in `.build`. The
+`--slice` flag runs about three minutes of the slow tests. These can include Swift tests, so run `Tests/run build`
+first.
 
 ### Add a test
 
@@ -10295,8 +10330,8 @@ class Greeting(lab.Case):
 - Wait for a condition with `lab.until` instead of sleeping.
 - A skipped test counts as a failure. The runner also reports an error for a test that unittest would not discover.
 - Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests are grouped into slices of about three minutes, and CI
-  selects one slice by the commit hash. No other tests run during a slice. Only the full test run, `.ci/whole`, includes
-  tests that are too long for a slice. It runs them in parallel with other suites.
+  selects one slice by the commit hash. No other tests run during a slice. Tests that are too long for a slice run only
+  in the full test run, `.ci/whole`, in parallel with other suites.
 - `Tests/EndToEnd/suites.toml` names the script that sets up the cluster for each test directory. It also lists the
   tests that must run alone.
 - If a test needs a Debian package, add the package to `Tests/packages`.
@@ -10380,8 +10415,9 @@ public struct SigningRequestCleaner: Reconciler {
 | `Step` | A group of writes that is committed as one store transaction. |
 | `lookAgain` | Reconciles the key again after a delay, like `RequeueAfter` in controller-runtime. |
 
-Use `context.now` for the time and `context.random` for random values. The process can stop after any step, so `reconcile` must
-be able to continue from every intermediate state. Return `.nothing` if no change is needed.
+Use `context.now` for the time and `context.random` for random values. The controller manager can crash between two
+`Step` transactions, so `reconcile` must be able to continue from every intermediate state. Return `.nothing` if no
+change is needed.
 
 ### 2. Register the reconciler
 
@@ -10391,14 +10427,15 @@ Add a row to the list in `controllerManager` in `Sources/ControlPlane/Reconciler
       SigningRequestCleaner(),
 ```
 
-The controller manager then runs the reconciler, and `--only` accepts its name.
+The controller manager then runs the reconciler. To run no other reconcilers, use
+`keelson controller-manager --only NAME`.
 
 ### 3. Check the store permissions
 
 Reconcilers (built-in controllers) access the store, Keelson's equivalent of etcd, directly, so they do not need
 Kubernetes RBAC rules. The store has its own roles, as etcd does. `Sources/Cluster/Cluster/Up/ClusterRoles.swift`
 defines the role `controller-manager`. This role can read and write `/registry/`, `/nodes/`, `/network/` and
-`/allocations/`. It also covers the leader election prefix, `/election/NAME/`, of every reconciler in
+`/allocations/`. It can also access `/election/NAME/`, the leader election prefix of each reconciler in
 `ReconcilerTable.swift`.
 
 If the reconciler uses any other prefix, add that prefix to the role and to the table in `keelson help roles`. `keelson up`
@@ -10432,12 +10469,12 @@ Add a row to the list in `Sources/Programs/Manual/Pages/internals/reconcilers.md
 
 ## Add a kind
 
-1. In the kind's row in `Sources/Kubernetes/Objects/schema/resources.txt`, add the word `kept` after `namespaced` or
-   `cluster`. This word makes Keelson store objects of the kind. The file `types.txt` in the same directory already
-   contains every type of Kubernetes 1.33.
+1. Find the kind's row in `Sources/Kubernetes/Objects/schema/resources.txt`. To make Keelson store objects of this kind,
+   add the word `kept` after `namespaced` or `cluster`. The file `types.txt` in the same directory already contains
+   every type of Kubernetes 1.33.
 2. Run `python3 Sources/Kubernetes/Objects/schema/generate.py`. Objects of the kind are then stored under
-   `/registry/<plural>/`. The store's roles already grant access to this prefix. `keelson apply`, `get` and `delete`
-   accept all of the kind's names, validate objects against its schema, and merge lists as kubectl does.
+   `/registry/<plural>/`. You do not need to change the store's access roles for this prefix. `keelson apply`, `get` and
+   `delete` accept all of the kind's names, validate objects against its schema, and merge lists as kubectl does.
 3. If the kind has its own defaults or validation rules, add a row to `Sources/ControlPlane/ObjectRules/KindRules.swift`. Without
    a row, only metadata and field types are validated.
 4. If Swift code needs to refer to the kind, add a constant to `Sources/Kubernetes/Objects/Kind.swift`.
@@ -10449,9 +10486,9 @@ An add-on controller is a client of the API server, and uses the `Controller` pr
 queue and no leader election. The `rollouts` add-on is a complete example.
 
 1. Write a struct that conforms to `Controller`. Put it in a target under `Sources/AddOns` whose name ends in `Core`,
-   such as `DeliveryCore`. List the objects to watch in `collections`. Implement `decide`, which runs after any change
-   and returns the API writes for all objects. The result must depend only on the cached objects, because any write can
-   fail or be dropped. See `RolloutController.swift`.
+   such as `DeliveryCore`. List the objects to watch in `collections`. Implement `decide`, which is called whenever a
+   watched object changes. It must check all watched objects and return the API writes that they need. The result must
+   depend only on the cached objects, because any write can fail or be dropped. See `RolloutController.swift`.
 2. Add a subcommand that runs the controller. Declare its flags with `declareAddOnProcess`, and start an `APIController` inside
    `runAddOnProcess`. See `rolloutController` in `Sources/Programs/CLI/Rollouts/RolloutCommand.swift`.
 3. Define the add-on in `Sources/AddOns/AddOnBundles/Catalog`. Specify its CustomResourceDefinitions, its RBAC rules and the
@@ -10462,9 +10499,9 @@ queue and no leader election. The `rollouts` add-on is a complete example.
 
 ## Add other event-driven logic
 
-Write a type that conforms to `Core` (`Sources/Base/Base/Environment/Core.swift`). A core receives events and returns
-effects, which are requests for I/O. In separate code, pass the core to a `CoreHost`, perform each effect, and report
-the results as new events:
+Write a type that conforms to `Core` (`Sources/Base/Base/Environment/Core.swift`). Such a type, called a core, receives
+events and returns I/O requests, called effects. Run the core in a `CoreHost`, with a closure that performs each effect.
+Report the results to the core as new events:
 
 ```swift
 let host = CoreHost(Greeter(), on: loop)
@@ -10513,8 +10550,9 @@ keelson simulate --story disruption --first 7 --seeds 1 --verbose    # run one s
 | `workloads` | The same faults as `control-plane`, with one controller tested in each run | The invariants, intermediate states and final state of that controller |
 | `pod-life` | A kill or power loss after each operation of the node agent and pod supervisor; eviction; shutdown | Containers keep running, no container starts twice, and no resources leak |
 
-`keelson simulate --scenario workloads` runs one test for each controller, and `--story` selects one of these tests. To
-simulate another controller, write a type that conforms to `WorkloadStory` and add a row to `WorkloadSimulation`.
+`keelson simulate --scenario workloads` simulates each controller separately. To run only one of these simulations, pass
+its name to `--story`. To simulate another controller, write a type that conforms to `WorkloadStory` and add a row to
+`WorkloadSimulation`.
 
 ## Compatibility tests
 
@@ -10536,9 +10574,9 @@ field descriptions in `kubectl explain` are worded differently.
 
 ## Release a version
 
-1. Increase the patch number in `Sources/Base/Base/ProductVersion.swift`. Increase the minor number only to prevent
-   older releases from running in the same cluster as the new release. A worker node can be at most two minor versions
-   older than the control plane, and control plane hosts can differ by at most one (`keelson help upgrades`).
+1. Increase the patch number in `Sources/Base/Base/ProductVersion.swift`. Increase the minor number only if the new
+   release must not run in a cluster with certain older releases. A worker node can be at most two minor versions older
+   than the control plane, and control plane hosts can differ by at most one (`keelson help upgrades`).
 2. Run `.ci/whole`. This script runs all tests, and builds the Debian package and the static archive in
    `.build/package`.
 3. Tag the commit with the version, for example with `git tag 0.1.5`. Swift packages that depend on Keelson's libraries select
