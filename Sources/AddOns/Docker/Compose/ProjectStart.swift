@@ -114,7 +114,7 @@ public struct ProjectStart: Sendable {
     case .failed(let reason): throw service.field.refusal("not \(goal.word): \(reason)")
     case .waiting(let state):
       throw service.field.refusal(
-        "timed out before the service was \(goal.word) (last status: \(state))")
+        "timed out waiting for the service to be \(goal.word); last status: \(state)")
     }
   }
 
@@ -132,8 +132,8 @@ public struct ProjectStart: Sendable {
     try await access.remove([pod.address])
     guard seeder.isFinished else {
       throw service.field.refusal(
-        "the pod that copies the image's files into the service's new volumes did not finish "
-          + "(last status: \(seeder.statusText))")
+        "cannot initialize the new volumes: the pod that copies files from the image did not finish"
+          + "; its status is \"\(seeder.statusText)\"")
     }
     if seeder.state != .exited(code: 0) {
       let message =

@@ -59,7 +59,8 @@ struct TargetTemplate {
     guard let address = IPAddress(host), [candidate.address, status.text("hostIP")].contains(host)
     else {
       throw Objection(
-        "the __address__ label must have the IP address of the endpoint or its node, not \(host)")
+        "the host in the __address__ label is \(host); it must be the IP address "
+          + "of the endpoint or of its node")
     }
     // Pods that are processes have the loopback's address.
     let isOwnLoopback = address.isLoopback && host == status.text("podIP")

@@ -54,7 +54,8 @@ private struct ReconcilerCertificate {
       (1...50).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains)
     else {
       throw BadFlag(
-        "expected one reconciler name of at most 50 lowercase letters, digits and hyphens")
+        "expected one name for the reconciler (the controller that will use the certificate); "
+          + "use at most 50 lowercase letters, digits and hyphens")
     }
     let (desired, actual) = (values.text("desired"), values.text("actual"))
     do {

@@ -69,8 +69,7 @@ struct Fleet {
       throw CommandError(
         "refusing to create a cluster: some hosts could not be inspected and may already "
           + "belong to a cluster",
-        advice: "fix the errors for these hosts, then run the command again: "
-          + failed.joined(separator: ", "))
+        advice: "fix the errors on \(failed.joined(separator: ", ")), then run the command again")
     }
     // Those that are in the cluster come first: the others need them to join.
     let joined = hosts.filter { findings[$0.name]?.hasCluster == true }
@@ -141,7 +140,8 @@ struct Fleet {
       guard let change = plan.changes(for: host.entry.host, found: finding).first else { break }
       guard done.insert(change).inserted else {
         throw CommandError(
-          "the host still differs from the inventory file after this fix was applied: \"\(change)\""
+          "the host still does not match the inventory file; "
+            + "this step ran but did not fix the problem: \"\(change)\""
         )
       }
       try carryOut(change, on: host)

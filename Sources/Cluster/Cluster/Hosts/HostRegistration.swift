@@ -58,8 +58,8 @@ struct HostRegistration {
       _ = try records.authorities?.signers(key: key)
     } catch {
       throw Rejected(
-        message: "the store contains the data of another cluster: "
-          + "also restore that cluster's cluster.json and pki directory")
+        message: "the store contains the data of another cluster; if you restored that cluster's "
+          + "snapshot, also restore its cluster.json file and pki directory")
     }
   }
 }

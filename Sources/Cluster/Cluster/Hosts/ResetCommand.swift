@@ -119,10 +119,10 @@ private struct Departure {
       guard isForced else {
         let risk =
           plan.roles.contains(.store)
-          ? ", and delete what may be the last copy of the store's data" : ""
+          ? " (this deletes the store data on this host, which may be the only copy)" : ""
         throw CommandError(
           reason,
-          advice: "nothing was removed; --force would reset this host anyway" + risk)
+          advice: "nothing was removed; to reset this host anyway, use --force" + risk)
       }
       steps.done("cluster", "not notified of this host's removal: \(reason)")
     }

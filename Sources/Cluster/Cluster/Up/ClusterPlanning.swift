@@ -54,7 +54,7 @@ struct ClusterPlanning {
   {
     guard try base.isStoreOnly || (base.membership == nil && isStopped(base)) else {
       throw CommandError(
-        "cannot start only the store: the store in \(folder.path) is part of a cluster that "
+        "cannot start the store (etcd) on its own: \(folder.path) contains a cluster that "
           + (base.membership == nil ? "is partly running" : "has multiple hosts"),
         advice: "run 'keelson up' to start the cluster; for a separate store, choose another --dir")
     }

@@ -8,7 +8,7 @@ extension ProjectLoader {
 
   /// Merges the files in order. Their relative paths are resolved against `base`.
   mutating func merge(_ paths: [String], base: String, depth: Int) throws(Finding) -> Field {
-    var merged = Field([:], name: "the file") { _ in "\(shown(paths.first ?? base)):1" }
+    var merged = Field([:], name: "top level") { _ in "\(shown(paths.first ?? base)):1" }
     for path in paths {
       let written = try document(at: path, base: base)
       var layer = written
@@ -42,7 +42,7 @@ extension ProjectLoader {
     } catch {
       throw Finding(at: "\(file):\(error.position.line)", error.reason.text)
     }
-    guard let document = documents.first else { return Field([:], name: "the file") { _ in file } }
+    guard let document = documents.first else { return Field([:], name: "top level") { _ in file } }
     if documents.count > 1 {
       let line = documents[1].positions.position(of: "").line
       throw Finding(
@@ -54,7 +54,7 @@ extension ProjectLoader {
       variables.warnings.append(
         Finding(at: "\(file):\(key.position.line)", message, isRefusal: false))
     }
-    return Field(document.value, name: "the file") {
+    return Field(document.value, name: "top level") {
       "\(file):\(document.positions.position(of: $0).line)"
     }
   }

@@ -50,7 +50,7 @@ struct DeploySettings {
     }
     if let mount = service.mounts.first(where: { $0.volume != nil }) {
       throw mode.unsupported(
-        "a named volume in a global service; use a bind mount for \(mount.target)")
+        "a named volume in a global service (`mode: global`); use a bind mount for \(mount.target)")
     }
   }
 

@@ -14,7 +14,7 @@ extension Master {
     do throws(CallError) {
       guard hasRecovered else {
         throw CallError(
-          "the Mesos scheduler API (the offers add-on) is starting; try again", status: 503)
+          "the Mesos scheduler API is still starting; try again", status: 503)
       }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):
@@ -51,7 +51,7 @@ extension Master {
   private mutating func register(_ info: FrameworkInfo, now: WallTime) throws(CallError) -> String {
     guard frameworks.count < OfferLimits.frameworksMax else {
       throw CallError(
-        "the limit of \(frameworks.count) frameworks is reached; remove one with TEARDOWN first",
+        "the limit of \(frameworks.count) frameworks has been reached; remove one with TEARDOWN",
         status: 429)
     }
     let id = random.name(after: info.name)

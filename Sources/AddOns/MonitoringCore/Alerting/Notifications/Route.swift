@@ -71,7 +71,7 @@ struct Route: Sendable {
       let hasItsShape = name == "matchers" ? value.array != nil : value.object != nil
       guard matcherFields.contains(name), hasItsShape else {
         throw route[name].error(
-          "invalid match condition; use the form `matchers: [{name: LABEL, value: VALUE}]`")
+          "unknown field or wrong type; use `matchers: [{name: LABEL, value: VALUE}]`")
       }
     }
     var matchers = try route["matchers"].elements.map(matcher)

@@ -68,7 +68,7 @@ struct HostPreflight {
     let lacks = try ofNode(peer) + ofControlPlane(membership) + ofPorts()
     guard lacks.isEmpty else {
       throw CommandError(
-        "preflight checks failed for the roles \(plan.roles):"
+        "preflight checks failed for this host (roles: \(plan.roles)):"
           + lacks.map { "\n  - " + $0 }.joined(),
         advice: "fix these problems, then run the command again")
     }
