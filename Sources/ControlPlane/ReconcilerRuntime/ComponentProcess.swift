@@ -48,8 +48,8 @@ public final class ComponentProcess {
         try crashContext.abortStalledWork(afterSeconds: Self.keySecondsMax)
       } catch {
         logger.warn(
-          "failed to set up crash protection; an object that causes this process to crash or "
-            + "hang might not be skipped after a restart", ["error": error])
+          "failed to read the crash log or to start hang detection; an object that makes this "
+            + "process crash or hang may do so again after every restart", ["error": error])
       }
     }
     let host = CoreHost(ControlComponent(configuration), on: loop)

@@ -66,7 +66,7 @@ struct Upgrade {
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
-        "cannot switch to this keelson binary: the running version supports a newer "
+        "cannot switch to this keelson binary: the running version may have written a newer "
           + "store data format than this binary can read",
         advice: "see 'keelson help upgrades' for how to roll back")
     }
@@ -88,8 +88,8 @@ struct Upgrade {
         _ = try await store.closing { try await store.records() }
       } catch {
         throw CommandError(
-          "the store member at \(endpoint) is not serving requests, so restarting another "
-            + "member could lose quorum: \(error)",
+          "the store member at \(endpoint) is not serving requests, so the store could lose "
+            + "quorum if another member restarts: \(error)",
           advice: "start or remove that member first, or use --force to continue anyway")
       }
     }

@@ -71,14 +71,14 @@ public struct HostHistory: Hashable, Sendable {
 
   /// Throws unless the host is registered or may register again.
   public func checkRegistration(of host: Host, in roster: HostList) throws(HostList.Refusal) {
-    let advice = ": run 'keelson reset', which keeps the volumes, then join again"
+    let advice = "; run 'keelson reset' (volume data is preserved), then join again"
     switch registration(of: host, in: roster) {
     case .registered, .missing: return
     case .removed: throw .init("the host \(host.name) was removed from its cluster" + advice)
     case .conflicting(let other):
       throw .init(
-        "the cluster has no record of this host, and \(other.name) at \(other.address) now uses "
-          + "the same name, address or pod range" + advice)
+        "this host is not registered in the cluster, and the host \(other.name) "
+          + "(\(other.address)) has the same name, address or pod CIDR" + advice)
     }
   }
 }

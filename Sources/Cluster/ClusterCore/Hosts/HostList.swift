@@ -64,7 +64,7 @@ public struct HostList: Hashable, Sendable {
     }
     let mayReplace = replaced != nil && replaced?.uid == self[host.name]?.uid
     let advice =
-      ": use a different --name, or, to replace that host, join with a token from "
+      ": use a different --name, or replace the existing host by joining with a token from "
       + "'keelson token create --roles "
       + "\(host.roles) --replace \(host.name)'"
     if let known = self[host.name] {
@@ -82,7 +82,7 @@ public struct HostList: Hashable, Sendable {
     guard mayReplace || !hasNode else {
       throw Refusal(
         "the Node \(host.name) already exists" + advice
-          + "; if it is unused, run 'kubectl delete node \(host.name)'")
+          + "; if the Node is unused, run 'kubectl delete node \(host.name)'")
     }
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }

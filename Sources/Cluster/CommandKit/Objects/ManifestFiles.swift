@@ -39,7 +39,7 @@ public struct ManifestFiles {
     try check(reader)
     guard !reader.manifests.isEmpty else {
       throw ObjectFailure(
-        "error: no objects passed: the input contains no supported Kubernetes objects")
+        "error: the input contains no supported Kubernetes objects")
     }
     return reader.manifests
   }

@@ -26,8 +26,8 @@ extension FlagValues {
     }
     guard !addresses.isEmpty, isGiven("cert-dir") else {
       throw BadFlag(
-        "--listen and --cert-dir are required; to start this server with both flags set "
-          + "automatically, use 'keelson addon enable'")
+        "--listen and --cert-dir are required; this server is normally started by "
+          + "'keelson addon enable', which sets both flags")
     }
     return try AddOnServer(
       to: service, at: addresses, certificateFolder: text("cert-dir"), client: client, loop: loop,

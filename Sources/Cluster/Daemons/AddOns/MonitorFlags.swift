@@ -80,7 +80,7 @@ struct MonitorFlags {
     let text = values.text("external-url")
     if text == "auto" { return nil }
     guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
-      throw BadFlag("--external-url: expected a URL such as https://metrics.example, or auto")
+      throw BadFlag("--external-url: expected \"auto\" or a URL such as https://metrics.example")
     }
     return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
   }

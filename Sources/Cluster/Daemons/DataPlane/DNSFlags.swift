@@ -91,7 +91,8 @@ struct DNSFlags {
     // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
     guard let address = Self.server(text), case .v4(let bits) = address.host, bits != 0 else {
       throw BadFlag(
-        "--listen: expected an IPv4 address other than 0.0.0.0 and a port, such as 10.96.0.10:53")
+        "--listen: expected an IPv4 address and a port, such as 10.96.0.10:53; "
+          + "0.0.0.0 is not allowed")
     }
     return address.endpoint
   }

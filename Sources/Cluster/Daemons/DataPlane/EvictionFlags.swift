@@ -48,7 +48,7 @@ struct EvictionFlags {
   }
 
   func settings() throws(BadFlag) -> EvictionSettings {
-    let amounts = "100Mi, 5% or 5%:1Gi (the smaller of the two amounts)"
+    let amounts = "100Mi, 5% or 5%:1Gi (5% of capacity, up to 1Gi)"
     var settings = EvictionSettings()
     settings.hard = try table("eviction-hard", "<", like: amounts, Threshold.init)
     settings.soft = try table("eviction-soft", "<", like: amounts, Threshold.init)
@@ -78,7 +78,7 @@ struct EvictionFlags {
     guard let amount = text.removingPrefix("memory=").flatMap(Threshold.init) else {
       throw BadFlag(
         "--system-reserved: expected a value such as memory=512Mi, memory=10% or "
-          + "memory=20%:1Gi (the smaller of the two amounts)")
+          + "memory=20%:1Gi (20% of the node's memory, up to 1Gi)")
     }
     return amount
   }
