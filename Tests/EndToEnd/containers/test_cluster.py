@@ -199,7 +199,7 @@ class Runtimes(lab.Case):
                        "--dir", folder, "--members", "1", "--nodes", "0").stdout
         lab.run(lab.KEELSON, "down", "--purge", "--dir", folder)
         self.assertEqual((os.path.ismount(folder), os.listdir(folder)), (True, []))
-        self.assertRegex(said, "process, because containers cannot start: .*apt-get install .*runc")
+        self.assertRegex(said, "process: pods run directly on the host because containers cannot start: .*apt-get install .*runc")
 
     def test_flags_that_make_no_sense_are_refused_before_anything_is_made(self):
         folder = f"{lab.SCRATCH}/never"

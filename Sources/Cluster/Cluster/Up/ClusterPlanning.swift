@@ -168,7 +168,9 @@ struct ClusterPlanning {
       return steps.done("runtime", "containers, but containers cannot start: \(obstacle.message)")
     }
     runtime = .process
-    steps.done("runtime", "process, because containers cannot start: \(obstacle.message)")
+    steps.done(
+      "runtime",
+      "process: pods run directly on the host because containers cannot start: " + obstacle.message)
     steps.done("", "after fixing this, run keelson up --runtime containers")
   }
 

@@ -17,7 +17,7 @@ struct DiskReserve {
       try Files.open(path, [.write, .create]).write(Bytes([UInt8](repeating: 1, count: Self.bytes)))
     } catch {
       logger.warn(
-        "failed to create the file that reserves disk space for stopping pods on a full disk",
+        "failed to reserve disk space; pods might fail to stop if the disk becomes full",
         ["path": path, "error": error])
       release()
     }
@@ -38,7 +38,7 @@ struct DiskReserve {
       try Files.removeTree(path)
     } catch {
       logger.warn(
-        "failed to delete the file that reserves disk space for stopping pods on a full disk",
+        "failed to release the reserved disk space; pods might fail to stop while the disk is full",
         ["path": path, "error": error])
     }
   }

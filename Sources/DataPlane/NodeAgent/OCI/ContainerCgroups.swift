@@ -34,7 +34,7 @@ struct ContainerCgroups: Sendable {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
       // Nothing starts in less, and the kernel's error would not hint at the usual slip.
       throw HostFailure(
-        "resources.limits.memory is too low (\(bytes) bytes): check the unit, as in 128Mi")
+        "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
     let (missing, isInUse) = try trying(to: "create the cgroup \(CgroupHome.path)/\(name)") {

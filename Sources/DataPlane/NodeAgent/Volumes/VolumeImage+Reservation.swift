@@ -27,7 +27,7 @@ extension VolumeImage {
       }
       if missing == 0, size == before.size { return nil }
       guard missing <= SpaceReservation(disk).bytesMax else {
-        return refusal + "too little free space would remain"
+        return refusal + "the disk would be almost full"
       }
       do throws(Errno) {
         try image.allocate(from: 0, count: size)

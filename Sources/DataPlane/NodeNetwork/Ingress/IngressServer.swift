@@ -80,7 +80,7 @@ public final class IngressServer {
   }
 
   private func noteEnd() {
-    logger.warn("haproxy, which serves Ingress traffic, exited; restarting it")
+    logger.warn("the Ingress proxy (haproxy) exited; restarting it")
     driver.forgetProcess()
     host.take(.ended)
   }

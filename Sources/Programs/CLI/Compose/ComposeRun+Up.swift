@@ -50,7 +50,7 @@ extension ComposeRun {
     try report(loader.warnings + project.findings + project.swarmOnlyFindings)
     guard !project.services.isEmpty else {
       throw project.document.refusal(
-        "no service selected; define a service, or enable one with --profile")
+        "no services are enabled; add a service, or enable one with --profile")
     }
     var translation = Translation(project)
     translation.files = try loader.contents(of: project)

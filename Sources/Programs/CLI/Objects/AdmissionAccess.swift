@@ -33,7 +33,7 @@ struct AdmissionAccess: AdmissionClient {
     guard let api = try values.apiAccess(servers: "master") ?? ownServers() else {
       throw ObjectFailure(
         "error: an admission webhook or policy must check this change, "
-          + "which requires an API server.\n"
+          + "but no API server is configured to run the check.\n"
           + "Set --master, --api-cacert, --api-cert and --api-key, or use kubectl.")
     }
     return await withCheckedContinuation { continuation in
