@@ -15,8 +15,8 @@ extension StoreCommand {
     }
     if response.document.isEmpty {
       session.console.writeError(
-        "no certificate roles (permissions of client certificates) are defined, so client "
-          + "certificates do not restrict access to any key\n")
+        "no certificate roles are defined, so the store does not restrict access to keys "
+          + "based on the client's certificate\n")
     }
     switch session.printer.style.format {
     case .simple where response.document.isEmpty: return

@@ -133,8 +133,8 @@ final class StoreServer: PeerTransportDelegate {
     else { return }
     let update = "member update \(configuration.name) --peer-urls \(own.joined(separator: ","))"
     logger.warn(
-      "--initial-advertise-peer-urls differs from this member's peer URLs in the "
-        + "member list, so other members may be unable to connect; to update the list, "
+      "other members may be unable to connect: the member list has peer URLs for this "
+        + "member that differ from --initial-advertise-peer-urls; to update the list, "
         + "run 'keelson store \(update)'",
       ["known": known.joined(separator: ","), "unless-done": "keelson store \(update)"])
   }

@@ -92,7 +92,8 @@ struct DockerfileApp {
       throw CommandError(
         "\(application.deployment) already exists and was built from the directory \(other)",
         advice:
-          "choose another --name, or pass --name \(application.name) to replace that application")
+          "to keep the existing application, choose another --name; "
+          + "to replace it, pass --name \(application.name)")
     }
     for address in [application.deployment, application.service, application.ingress] {
       guard let object = try await client.get(address.path), !Application.owns(object) else {

@@ -50,8 +50,8 @@ struct Releases {
       }
     }
     throw CommandError(
-      "cannot start pipeline \(name): the name generated for the new release (pipeline run) "
-        + "is already in use",
+      "cannot start pipeline \(name): each run creates a Release object, and a Release with "
+        + "the generated name already exists",
       advice: "list existing releases with: kubectl get releases")
   }
 

@@ -39,9 +39,9 @@ struct Rebuild {
         let former = try FormerData.putAside(in: folder, before: "rebuild", keeping: Self.marker)
       {
         logger.warn(
-          "rebuilding this member from the other members under a new member ID, because "
-            + "its data was outdated or damaged; the old data was moved to a directory that "
-            + "you can delete",
+          "this member's data was outdated or damaged, so it is rejoining the cluster with a "
+            + "new member ID and copying the data from the other members; the old data was "
+            + "moved to a directory that you can delete",
           ["folder": former])
       }
       try Files.remove("\(folder)/\(Self.marker)")

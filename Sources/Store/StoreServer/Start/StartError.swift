@@ -189,9 +189,9 @@ extension StartError {
 
   /// The advice for a member whose data is lost.
   static func replacement(of name: String) -> String {
-    "Run 'keelson store member replace \(name)' against the other members, then start this "
-      + "member with an empty data directory. The member then copies its data from the other "
-      + "members."
+    "Run 'keelson store member replace \(name)' with --endpoints set to a healthy member. "
+      + "Then start this member with an empty data directory; it copies the data from the "
+      + "other members."
   }
 
   private static let lostMember =

@@ -40,8 +40,8 @@ struct WALDirectory: Equatable, Sendable {
     }
     if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), formerLink == nil {
       logger.warn(
-        "ETCD_WAL_DIR is ignored, because the write-ahead log is in the data directory. To "
-          + "move the log, start the member once with --wal-dir")
+        "ETCD_WAL_DIR is ignored because this member already has a write-ahead log in its "
+          + "data directory; to move the log, start the member once with --wal-dir")
       return nil
     }
     guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
