@@ -15,8 +15,7 @@ extension StoreCommand {
     }
     if response.document.isEmpty {
       session.console.writeError(
-        "no certificate roles are defined, so the store does not restrict access to keys "
-          + "based on the client's certificate\n")
+        "no certificate roles are defined, so every client certificate can access every key\n")
     }
     switch session.printer.style.format {
     case .simple where response.document.isEmpty: return
