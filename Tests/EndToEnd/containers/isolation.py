@@ -14,6 +14,11 @@ from pathlib import Path
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
 PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+# Nodes write to /var/log and /var/lib/kubelet. An overlay, because the latter may not exist yet.
+PRIVATE_VAR = (
+    "mount -t tmpfs -o mode=755 log /var/log",
+    "mkdir -p /run/var-lib/upper /run/var-lib/work",
+    "mount -t overlay -o lowerdir=/var/lib,upperdir=/run/var-lib/upper,workdir=/run/var-lib/work lib /var/lib")
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -30,7 +35,7 @@ def be_init(body):
     unshare(CLONE_NEWNS | CLONE_NEWNET)
     resolver = Path("/etc/resolv.conf").resolve()
     for command in ("mount --make-rprivate /", "mount -t proc proc /proc",
-                    "mount -t tmpfs -o mode=755 run /run", "ip link set lo up"):
+                    "mount -t tmpfs -o mode=755 run /run", "ip link set lo up", *PRIVATE_VAR):
         subprocess.run(command.split(), check=True)
     # Many hosts keep that file below /run.
     if resolver.is_relative_to("/run"):
