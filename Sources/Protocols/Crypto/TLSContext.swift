@@ -49,6 +49,8 @@ public struct TLSSettings: Hashable, Sendable {
   public var trustedFile: String?
   /// These authorities, in PEM, count in place of `trustedFile` unless it is empty.
   public var trustedPEM = Bytes()
+  /// Whether the system's CA certificates are trusted in addition to `trustedFile`.
+  public var includesSystemRoots = false
   public var verification: PeerVerification
   /// ALPN, best first: `h2`, `http/1.1`. Empty: not negotiated.
   public var protocols: [String]
@@ -262,18 +264,43 @@ public final class TLSContext: Sendable {
         SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_NO_CHECK_TIME))
     }
     guard settings.trustedPEM.isEmpty else { return try trust(pem: settings.trustedPEM) }
-    guard let file = settings.trustedFile else {
-      guard unsafe SSL_CTX_set_default_verify_paths(pointer) == 1 else {
-        throw .library(reason: takeLibraryReason())
-      }
-      return
-    }
+    if settings.trustedFile == nil || settings.includesSystemRoots { try trustSystemRoots() }
+    guard let file = settings.trustedFile else { return }
     guard unsafe SSL_CTX_load_verify_locations(pointer, file, nil) == 1 else {
       throw .file(path: file, .trustedCertificates, reason: takeLibraryReason())
     }
     guard settings.role == .server, let names = unsafe SSL_load_client_CA_file(file) else { return }
     // Tells a client which of its certificates can help.
     unsafe SSL_CTX_set_client_CA_list(pointer, names)
+  }
+
+  /// Loads the CA certificates of the host. OpenSSL's default paths are those of the distribution
+  /// that built it, so a static binary must also search those of other distributions.
+  /// `SSL_CERT_FILE` and `SSL_CERT_DIR` override the search, as in Go.
+  private func trustSystemRoots() throws(CryptoError) {
+    let bundles = [
+      "/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch, Gentoo
+      "/etc/pki/tls/certs/ca-bundle.crt",  // Fedora, RHEL, Amazon Linux
+      "/etc/ssl/ca-bundle.pem",  // SUSE
+      "/etc/pki/tls/cacert.pem",  // OpenELEC
+      "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora, RHEL
+      "/etc/ssl/cert.pem",  // Alpine
+    ]
+    let hasFile = unsafe getenv("SSL_CERT_FILE") != nil
+    let hasDirectory = unsafe getenv("SSL_CERT_DIR") != nil
+    let hasBundle =
+      !hasFile && bundles.contains { unsafe SSL_CTX_load_verify_file(pointer, $0) == 1 }
+    for directory in hasDirectory ? [] : ["/etc/ssl/certs", "/etc/pki/tls/certs"] {
+      _ = unsafe SSL_CTX_load_verify_dir(pointer, directory)
+    }
+    ERR_clear_error()
+    let status =
+      if hasBundle {
+        unsafe SSL_CTX_set_default_verify_dir(pointer)
+      } else {
+        unsafe SSL_CTX_set_default_verify_paths(pointer)
+      }
+    guard status == 1 else { throw .library(reason: takeLibraryReason()) }
   }
 
   private func trust(pem: Bytes) throws(CryptoError) {
