@@ -60,7 +60,7 @@ public struct ChannelSettings: Sendable {
 public class Channel {
   private let loop: EventLoop
   private let settings: ChannelSettings
-  private let session: TLSSession?
+  private var session: TLSSession?
   private var connection: TCPConnection?
   private var delegate: (any ChannelDelegate)?
   private var state = State.connecting
@@ -164,6 +164,8 @@ public class Channel {
 
   public var isOpen: Bool { state == .open }
   public var isSecure: Bool { session != nil }
+  /// Whether the TCP connection is not established yet.
+  var isConnecting: Bool { state == .connecting }
 
   /// Who the peer is, by its verified certificate; nil on plain channels.
   public var peer: CertificateIdentity? {
@@ -321,6 +323,15 @@ public class Channel {
   }
 
   // MARK: - Handshake
+
+  /// Starts TLS on an open plaintext channel, such as a tunnel through a proxy. The delegate
+  /// receives `opened` again after the handshake.
+  func startTLS(_ newSession: TLSSession) {
+    precondition(session == nil, "TLS is started only once")
+    guard state == .open else { return }
+    (session, state) = (newSession, .connecting)
+    transportOpened()
+  }
 
   private func transportOpened() {
     guard state == .connecting else { return }

@@ -27,7 +27,7 @@ extension Endpoint: CustomStringConvertible {
 public enum DialError: Error, Hashable, Sendable {
   case unresolved(ResolveError)
   case channel(ChannelError)
-  /// The first address tried, and how that ended: later ones are mostly the same host again.
+  /// The first address that failed, and why. A TLS error takes precedence over other failures.
   case closed(SocketAddress, ChannelCloseReason)
   /// TLS stands, but the server does not speak the protocol that is needed.
   case noCommonProtocol(SocketAddress)
@@ -35,7 +35,9 @@ public enum DialError: Error, Hashable, Sendable {
   case cancelled
 }
 
-/// Connects to an endpoint: its addresses one after the other, until a channel is open.
+/// Connects to the first address of an endpoint that accepts, using Happy Eyeballs (RFC 8305):
+/// address families alternate, and an address that does not respond delays the next one only
+/// briefly.
 final class Dialer {
   private let endpoint: Endpoint
   private let serverName: String
@@ -44,9 +46,13 @@ final class Dialer {
   private let makeDelegate: () -> any ChannelDelegate
   private let completion: (Result<Channel, DialError>) -> Void
   private var addresses: [SocketAddress] = []
-  private var attempt: DialAttempt?
+  private var attempts: [DialAttempt] = []
+  private var timer: LoopTimer?
   private var firstError: DialError?
   private var isDone = false
+
+  /// The Connection Attempt Delay that RFC 8305 §5 recommends.
+  private static let attemptDelay = Duration.milliseconds(250)
 
   /// Begins at once. `completion` gets an open channel whose events go to what `makeDelegate` gave.
   /// `serverName` is what the certificate must bear where that is not the endpoint's host.
@@ -98,16 +104,30 @@ final class Dialer {
     switch outcome {
     case .failure(let error): finish(.failure(.unresolved(error)))
     case .success(let found):
-      addresses = found.reversed()
+      addresses = Dialer.interleaved(found).reversed()
       tryNext()
     }
   }
 
+  /// Alternates the address families, and keeps the resolver's order within each (RFC 8305 §4).
+  private static func interleaved(_ addresses: [SocketAddress]) -> [SocketAddress] {
+    let family = addresses.first?.host.address.family
+    let preferred = addresses.filter { $0.host.address.family == family }
+    let others = addresses.filter { $0.host.address.family != family }
+    return zip(preferred, others).flatMap { [$0, $1] } + preferred.dropFirst(others.count)
+      + others.dropFirst(preferred.count)
+  }
+
   private func tryNext() {
     guard !isDone else { return }
+    cancelTimer()
+    attempts.removeAll { $0.channel == nil }
+    // A slow TLS handshake is no reason for another connection.
+    guard attempts.allSatisfy({ $0.channel?.isConnecting == true }) else { return }
     guard let address = addresses.popLast() else {
       let nowhere = ResolveError.failed(host: endpoint.host, reason: "no IP address found")
-      return finish(.failure(firstError ?? .unresolved(nowhere)))
+      if attempts.isEmpty { finish(.failure(firstError ?? .unresolved(nowhere))) }
+      return
     }
     let attempt = DialAttempt { [self] outcome in
       switch outcome {
@@ -124,14 +144,20 @@ final class Dialer {
         attempt.channel = try Channel(
           to: address, serverName: serverName, loop: loop, settings: settings, delegate: attempt)
       }
-      attempt.target = makeDelegate()
-      self.attempt = attempt
     } catch {
-      failed(.channel(error))
+      return failed(.channel(error))
+    }
+    attempt.target = makeDelegate()
+    attempts.append(attempt)
+    guard !addresses.isEmpty else { return }
+    timer = loop.schedule(after: Self.attemptDelay) { [self] in
+      timer = nil
+      tryNext()
     }
   }
 
   private func failed(_ error: DialError) {
+    if case .closed(_, .tls) = error { firstError = error }
     firstError = firstError ?? error
     tryNext()
   }
@@ -139,9 +165,15 @@ final class Dialer {
   private func finish(_ outcome: Result<Channel, DialError>) {
     guard !isDone else { return }
     isDone = true
-    if case .failure = outcome { attempt?.channel?.abort() }
-    attempt = nil
+    cancelTimer()
+    // The attempt that succeeded has already released its channel.
+    for attempt in attempts { attempt.channel?.abort() }
+    attempts = []
     completion(outcome)
+  }
+
+  private func cancelTimer() {
+    if let timer = timer.take() { loop.cancel(timer) }
   }
 }
 
