@@ -148,7 +148,7 @@ let table = [
       "Objects", "APIServerCore",
     ]),
 
-  Row("ImageStoreCore", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
+  Row("ImageStoreCore", "DataPlane", .pure, ["Base", "JSON", "HTTP", "Regex"]),
   Row(
     "ImageStore", "DataPlane", .shell,
     ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "ImageStoreCore"]),

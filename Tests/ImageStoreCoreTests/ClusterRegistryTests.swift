@@ -10,9 +10,11 @@ import Testing
     settings.trustClusterRegistry(trustedFile: "ca", certificateFile: "crt", keyFile: "key")
     let own = settings.endpoints(of: ClusterRegistry.name)
     #expect(own.map(\.url.authority) == ["10.96.0.11:5001"])
-    #expect(settings.server(at: own[0].url).trustedFile == "ca")
+    #expect(!settings.tls(for: own[0].url, from: own[0]).includesSystemRoots)
+    #expect(settings.tls(for: own[0].url, from: own[0]).trustedFile == "ca")
     for other in settings.endpoints(of: "other.example") {
-      #expect(settings.server(at: other.url) == RegistrySettings.Server())
+      #expect(settings.tls(for: other.url, from: other) == RegistrySettings.TLS())
+      #expect(settings.tls(for: other.url, from: own[0]) == RegistrySettings.TLS())
     }
   }
 

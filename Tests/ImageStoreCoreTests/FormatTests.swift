@@ -1,4 +1,5 @@
 import Base
+import HTTP
 import Testing
 
 @testable import ImageStoreCore
@@ -110,6 +111,20 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
       ),
+      (
+        "mirrors: {'*': {endpoint: [a], rewrite: {'^(.*)/(a)': 'b/$2/${1}'}}}",
+        { _ = try Self.firstFetch("a", $0.name) }
+      ),
+      ("http://u:p%40@h:1/", { _ = try proxy(for: "http://a", ["HTTP_PROXY": $0.name]) }),
+      (
+        "*.a:1,[::1]:2,10.0.0.0/8",
+        { _ = try proxy(for: "http://10.1.1.1", ["HTTP_PROXY": "p", "NO_PROXY": $0.name]) }
+      ),
+      (providerConfig, { _ = try CredentialProvider.all(in: $0, file: "f") }),
+      (
+        "Sun, 06 Nov 1994 08:49:37 GMT",
+        { _ = RetryPolicy.retryAfter(["retry-after": $0], now: WallTime(milliseconds: 0)) }
+      ),
       ("[::1]:50/a.b/c:d", { _ = try Self.firstFetch($0.name, "") }),
       (
         "mirrors: {'*': {endpoint: ['a:1/b']}}\nstall-timeout: 1s",
@@ -132,6 +147,6 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
   }
 
   private static func firstFetch(_ name: String, _ settings: String) throws -> RegistryFetch {
-    RegistryFetch(.blob(digest(1)), on: try plan(name, settings).route, authorization: nil)
+    try RegistryFetch(.blob(digest(1)), on: plan(name, settings).route, authorization: nil)
   }
 }

@@ -21,7 +21,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   private func routes(_ plan: PullPlan, failing error: ImageError) -> [String] {
     var (plan, tried) = (plan, [String]())
     repeat {
-      let pair = plan.route.credential.flatMap { Base64.decode(String($0.basic.dropFirst(6))) }
+      let pair = (plan.route.credential?.basic).flatMap { Base64.decode(String($0.dropFirst(6))) }
       tried.append("\(plan.route.endpoint)" + (pair.map { " as \($0.name.dropLast(2))" } ?? ""))
     } while complaint({ try plan.failed(error) }).isEmpty
     return tried
@@ -66,10 +66,41 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     #expect(old.all.map(\.basic) == ["Basic YWI6Yw=="])
   }
 
+  // docs.k3s.io, "Private Registry Configuration".
+  @Test func `rewrite applies only to listed endpoints`() throws {
+    let rules = "{'^x/(.*)': 'no/$1', '^rancher/(.*)': 'mirror/rancher-images/$1', 'r': 'no'}"
+    var pull = try plan("rancher/a", "mirrors: {docker.io: {endpoint: [m.io], rewrite: \(rules)}}")
+    #expect(pull.route.path == "mirror/rancher-images/a")
+    try pull.failed(.stalled(subject: "", for: .zero))
+    #expect(pull.route.path == "rancher/a")
+  }
+
+  @Test func `an endpoint without a scheme uses HTTP only on loopback`() throws {
+    let settings = "mirrors: {_default: {endpoint: ['127.0.0.1:5', 'm.io:5', 'm.io:5']}}"
+    let expected = ["https://127.0.0.1:5", "http://127.0.0.1:5", "https://m.io:5"]
+    let tried = try routes(plan("r.io/a", settings), failing: .stalled(subject: "", for: .zero))
+    #expect(tried == expected.map { "mirror " + $0 } + ["https://r.io"])
+  }
+
+  @Test(arguments: ["123456", "0123", "1e3", "0x1F", "yes", "1.50"])
+  func `an unquoted password keeps its spelling`(password: String) throws {
+    let auth = "{username: 7, password: \(password)}"
+    for settings in ["configs: {r.io: {auth: \(auth)}}", "auths: {'https://r.io': \(auth)}"] {
+      let sent = try plan("r.io/a", settings).route.credential?.basic
+      #expect(sent == "Basic " + Base64.encode(Bytes("7:" + password)))
+    }
+  }
+
+  @Test func `empty sections are accepted`() throws {
+    let settings = "auths: {}\nmirrors: {r.io: }\nconfigs: {r.io: {auth: {}, tls: {ca_file: ''}}}"
+    #expect(try plan("r.io/a", settings).route.credential == nil)
+  }
+
   @Test func `a mistake in the settings is named by its place`() {
     let cases = [
       "mirror: {}": "mirror is not supported", "mirrors: [a]": "mirrors must be a mapping",
-      "mirrors: {a: {rewrite: {b: c}}}": "mirrors.a.rewrite is not supported",
+      "mirrors: {a: {rewrite: {'(': c}}}": "mirrors.a.rewrite has an invalid key",
+      "configs: {a: {auth: {username: b, password: True}}}": "configs.a.auth must be",
       "mirrors: {a: {endpoint: ['ftp://b']}}": "mirrors.a.endpoint must contain URLs",
       "configs: {a: {auth: {username: b}}}": "configs.a.auth must be",
       "configs: {a: {tls: {key_file: b}}}": "configs.a.tls must set both",
@@ -92,13 +123,22 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
 
   private func redirect(_ place: Bytes) -> Answer { (307, ["location": place], "") }
 
-  private func fetch(after answers: [Answer]) throws -> RegistryFetch {
-    let route = try plan("r.io/a", keys: ["r.io"]).route
-    var fetch = RegistryFetch(.blob(digest(1)), on: route, authorization: nil)
-    for (status, fields, body) in answers {
-      try fetch.answered(StatusCode(rawValue: status), fields, body: body)
-    }
+  private let now = WallTime(milliseconds: 0)
+
+  private func fetch(
+    _ resource: RegistryFetch.Resource = .blob(digest(1)), auth: String? = nil,
+    after answers: [Answer]
+  ) throws -> RegistryFetch {
+    let settings = auth.map { "configs: {r.io: {auth: \($0)}}" } ?? ""
+    let route = try plan("r.io/a", settings, keys: auth == nil ? ["r.io"] : []).route
+    var fetch = try RegistryFetch(resource, on: route, authorization: nil)
+    for answer in answers { _ = try delay(after: answer, &fetch) }
     return fetch
+  }
+
+  private func delay(after answer: Answer, _ fetch: inout RegistryFetch) throws -> Duration {
+    try fetch.received(
+      StatusCode(rawValue: answer.status), answer.fields, body: answer.body, now: now)
   }
 
   @Test func `credentials go only to the server that they are for`() throws {
@@ -110,19 +150,29 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       ([challenge, token], home, "Bearer T"),
       ([challenge, token, redirect("/b?c=d://e")], "https://r.io/b?c=d://e", "Bearer T"),
       ([basic, redirect("https://r.io:444/b")], "https://r.io:444/b", nil),
+      ([basic, redirect("http://r.io/b")], "http://r.io/b", nil),
+      ([challenge, token, redirect("http://r.io:443/b")], "http://r.io:443/b", nil),
+      (
+        [
+          basic, (503, [:], ""), redirect("//b.io/x"), challenge, (503, [:], ""),
+          redirect("//b.io/x"),
+        ],
+        "https://b.io/x", nil
+      ),
     ]
     for (answers, url, authorization) in cases {
       var fetch = try fetch(after: answers)
-      let sent = fetch.fields(from: 0)["authorization"]
-      #expect(fetch.url.description == url && sent == authorization)
+      let request = fetch.request(storedBytes: 0)
+      #expect(request.url.description == url && request.fields["authorization"] == authorization)
     }
   }
 
   @Test func `behind a redirect a token is asked for without the password`() throws {
     var asking = try fetch(after: [redirect("//b.io/x"), challenge])
     var granted = try fetch(after: [redirect("//b.io/x"), challenge, token])
-    let sent = [asking.fields(from: 0), granted.fields(from: 0)].map { $0["authorization"] }
-    #expect(sent == [nil, "Bearer T"] && granted.url.description == "https://b.io/x")
+    let sent = [asking.request(storedBytes: 0), granted.request(storedBytes: 0)]
+    #expect(sent.map { $0.fields["authorization"] } == [nil, "Bearer T"])
+    #expect(sent[1].url.description == "https://b.io/x")
     #expect(granted.authorization == nil)
   }
 
@@ -132,25 +182,80 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       ([challenge, challenge], "token from t.io: pull access denied"),
       ([redirect("//cdn.io/b?signature"), basic], "at cdn.io: pull access denied"),
       (Array(repeating: redirect("/b"), count: 11), "too many redirects"),
-      ([redirect("http://r.io/b")], "not encrypted"), ([redirect("ftp://r.io/b")], "invalid URL"),
+      ([challenge, redirect("http://t.io/b")], "not encrypted"),
+      ([redirect("http://r.io/b"), basic], "denied"), ([redirect("ftp://r.io/b")], "invalid URL"),
       ([(401, ["www-authenticate": "Bearer realm=http://t.io"], "")], "not encrypted"),
       ([challenge, (200, [:], #"{"token":"a\r\nb: c"}"#)], "does not contain a token"),
     ]
     for (answers, reason) in cases {
       #expect(complaint { try fetch(after: answers) }.contains(reason), "\(reason)")
     }
+    let tag = RegistryFetch.Resource.manifest(.tag("1"))
+    #expect(complaint { try fetch(tag, after: [redirect("http://r.io")]) }.contains("encrypted"))
   }
 
-  @Test func `a download is resumed while that brings something`() throws {
+  @Test func `an identity token is posted only to the token service`() throws {
+    var direct = try fetch(auth: "{identity_token: a/b}", after: [challenge])
+    let request = direct.request(storedBytes: 0)
+    #expect(request.method == "POST" && request.url.description == "https://t.io/t")
+    #expect(request.body.hasPrefix("grant_type=refresh_token&refresh_token=a%2Fb&"))
+    for answers in [[challenge, redirect("//u.io/t")], [redirect("//u.io/b"), challenge]] {
+      var redirected = try fetch(auth: "{identity_token: a/b}", after: answers)
+      let body = redirected.request(storedBytes: 0).body
+      #expect(body.isEmpty)
+    }
+  }
+
+  @Test func `a bearer token is sent to the registry unchanged`() throws {
+    var fetch = try fetch(auth: "{token: abc}", after: [challenge])
+    let request = fetch.request(storedBytes: 0)
+    #expect(request.url.host == "r.io" && request.fields["authorization"] == "Bearer abc")
+  }
+
+  @Test func `a download is resumed while it makes progress`() throws {
     var fetch = try fetch(after: [redirect("//cdn.io/b")])
-    let (cut, partial) = (
-      ImageError.connection(subject: "a", reason: "b"), StatusCode(rawValue: 206)
-    )
-    try fetch.broke(cut, at: 10)
-    let range = fetch.fields(from: 10)["range"]
-    #expect(fetch.url.host == "r.io" && range == "bytes=10-")
+    let cut = ImageError.connection(subject: "a", reason: "b")
+    let partial = StatusCode(rawValue: 206)
+    _ = try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10)
+    let request = fetch.request(storedBytes: 10)
+    #expect(request.url.host == "r.io" && request.fields["range"] == "bytes=10-")
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 10-19/20"]) == 10)
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 1-19/20"]) == nil)
-    #expect(complaint { try fetch.broke(cut, at: 10) } == "a: b")
+    let error = complaint { try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10) }
+    #expect(error == "a: b")
+  }
+
+  @Test(arguments: [UInt16(206), 400, 403, 416, 501])
+  func `a rejected range is dropped once`(status: UInt16) throws {
+    var fetch = try fetch(after: [])
+    _ = fetch.request(storedBytes: 10)
+    _ = try delay(after: (status, [:], ""), &fetch)
+    let range = fetch.request(storedBytes: 10).fields["range"]
+    let error = complaint { try delay(after: (status, [:], ""), &fetch) }
+    #expect(range == nil && error.contains("(\(status)"))
+  }
+
+  @Test func `temporary failures are retried four times with growing delays`() throws {
+    var fetch = try fetch(after: [])
+    let delays = try [408, 429, 500, 503].map { try delay(after: ($0, [:], ""), &fetch) }
+    #expect(delays == [250, 500, 1000, 2000].map { Duration.milliseconds($0) })
+    let error = complaint { try delay(after: (502, [:], ""), &fetch) }
+    #expect(error.contains("(502"))
+  }
+
+  // RFC 9110 §10.2.3.
+  @Test func `the Retry-After field sets the delay or ends the fetch`() throws {
+    let date: Bytes = "Fri, 31 Dec 1999 23:59:50 GMT"
+    let cases: [(Bytes, Duration)] = [
+      ("7", .seconds(7)), ("Sat, 01 Jan 2000 00:00:02 GMT", .seconds(12)),
+      ("Fri, 31 Dec 1999 23:00:00 GMT", .milliseconds(250)), ("soon", .milliseconds(250)),
+    ]
+    for (value, expected) in cases {
+      var fetch = try fetch(after: [])
+      let actual = try delay(after: (429, ["retry-after": value, "date": date], ""), &fetch)
+      #expect(actual == expected)
+    }
+    let error = complaint { try fetch(after: [(429, ["retry-after": "120"], "")]) }
+    #expect(error.contains("too many requests") && error.contains("retry after 2m0s"))
   }
 }

@@ -4,17 +4,19 @@ public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {
-  /// Asks the registry what the name stands for now, and fetches what is missing of that.
+  /// Resolves the name at the registry, and downloads the blobs that are not cached.
   public func pull(
     _ name: ImageReference, settings: RegistrySettings, secrets: PullSecrets,
+    provided: ProvidedCredentials = ProvidedCredentials(),
     observer: @escaping LayerProgress.Observer
   ) throws(ImageError) -> StoredImage {
-    var plan = PullPlan(name, settings: settings, secrets: secrets)
+    var plan = PullPlan(name, settings: settings, secrets: secrets, provided: provided)
     while true {
       let registry = RegistrySession(plan.route, settings: settings)
       do throws(ImageError) {
         return try working(to: "store the image") { workspace in
-          try ImageIntake(workspace: workspace, registry: registry, observer: observer)
+          if let image = try confirmCached(name, at: registry, workspace) { return image }
+          return try ImageIntake(workspace: workspace, registry: registry, observer: observer)
             .add(resolve(name, at: registry, workspace), as: name)
         }
       } catch {
@@ -23,7 +25,8 @@ extension ImageDirectory {
     }
   }
 
-  /// Even a digest that is here is asked for, since the answer proves the right to the image.
+  /// Returns the top-level manifest. The registry is contacted even for a cached digest, because
+  /// its response proves access to the image.
   private func resolve(
     _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
   ) throws -> Descriptor {
@@ -31,6 +34,7 @@ extension ImageDirectory {
     let stated = try registry.fetch(
       .manifest(name.version), into: draft, bytesMax: Int64(Descriptor.documentBytesMax))
     let top = try workspace.store(draft)
+    try BlobAccess(to: top.digest, in: self, on: registry.route).recordDownload()
     // This comes first since a manifest of schema 1 never has the digest that is stated for it.
     _ = try ImageManifest.read(document(top.digest), for: .host)
     if let stated, stated != top.digest {
@@ -38,11 +42,31 @@ extension ImageDirectory {
     }
     return top
   }
+
+  /// Returns the cached image if a HEAD request confirms that the name still has its digest. Docker
+  /// Hub counts only GET requests toward its rate limit.
+  private func confirmCached(
+    _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
+  ) throws -> StoredImage? {
+    guard let image = try catalog().image(named: name), !image.isImported,
+      try registry.digest(of: name.version) == image.digest,
+      // Only a GET request proves that other credentials have access to a private image.
+      image.admits(fingerprints: registry.secretShown.map { [$0.fingerprint] } ?? [])
+    else { return nil }
+    try workspace.claim(image.contents)
+    // A full pull restores files that are missing, and an image that was removed meanwhile.
+    let files = ([image.manifest, image.id] + image.layers).map(blob) + image.diffIDs.map(layer)
+    guard files.allSatisfy(Files.exists), try catalog().image(named: name) == image else {
+      return nil
+    }
+    try markUsed(image.id)
+    return image
+  }
 }
 
 extension RegistrySettings {
-  /// Reads a `registries.yaml`. A file that does not exist is as good as an empty one.
-  /// `cluster` has the API's CA and a certificate of it, which open the cluster's own registry.
+  /// Reads a `registries.yaml`, which need not exist, and the proxy variables of this process.
+  /// `cluster` has the CA and the client certificate for the cluster's registry.
   public static func read(_ path: String, cluster: TLSSettings?) throws(ImageError)
     -> RegistrySettings
   {
@@ -53,6 +77,7 @@ extension RegistrySettings {
       throw .settings(file: path, reason: error.description)
     }
     var settings = try RegistrySettings(text ?? Bytes(), file: path)
+    settings.proxies = ProxySettings(environment: Machine.environmentValue)
     if let cluster {
       settings.trustClusterRegistry(
         trustedFile: cluster.trustedFile, certificateFile: cluster.credentials?.certificateFile,

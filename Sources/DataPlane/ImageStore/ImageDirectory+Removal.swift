@@ -48,7 +48,8 @@ extension ImageDirectory {
       var (needed, abandoned) = try readWorkspaces()
       needed.formUnion(try catalog().images.flatMap(\.contents).map(\.hex))
       for place in [partial, blobs, layers] {
-        for name in try Files.list(place) where !needed.contains(name) {
+        // Names in `partial` may have a suffix after the digest; see `BlobAccess`.
+        for name in try Files.list(place) where !needed.contains(String(name.prefix(64))) {
           let path = place + "/" + name
           if let youth, try age(of: path) < youth { continue }
           if place == layers {

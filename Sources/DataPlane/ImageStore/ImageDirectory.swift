@@ -7,7 +7,7 @@ import Linux
 ///     catalog.json       the images that are whole; it is replaced last, when all else is durable
 ///     blobs/<digest>     manifests, configurations and packed layers, all verified
 ///     layers/<diff id>/  unpacked layers, as overlayfs takes them
-///     partial/<digest>   downloads that can be resumed
+///     partial/<digest>   downloads that can be resumed, and the records of `BlobAccess`
 ///     holds/<id>-<hash>  a link to the folder of a pod that uses the image
 ///     work/<random>/     see `Workspace`
 ///     lock               is held briefly, to change the catalog, the holds or the claims

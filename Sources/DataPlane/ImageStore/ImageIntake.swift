@@ -89,13 +89,15 @@ struct ImageIntake: Sendable {
     _ blob: Descriptor, _ resource: RegistryFetch.Resource, progress: (Int64) -> Void
   ) throws {
     let target = folder.blob(blob.digest)
-    if Files.exists(target) { return }
     guard let registry else {
+      if Files.exists(target) { return }
       throw ImageError.malformed("the archive", reason: "no file has the digest \(blob.digest)")
     }
-    let draft = try BlobDraft(folder.partial + "/" + blob.digest.hex)
+    let access = BlobAccess(to: blob.digest, in: folder, on: registry.route)
+    if try access.isReusable() { return }
+    let draft = try BlobDraft(access.draftPath)
     // Another pull may have fetched it while this one waited for the draft.
-    if Files.exists(target) { return }
+    if try access.isReusable() { return }
     try draft.resume()
     while true {
       let inherited = draft.sizeBytes
@@ -103,7 +105,10 @@ struct ImageIntake: Sendable {
         try registry.fetch(resource, into: draft, bytesMax: blob.sizeBytes, progress: progress)
       }
       let actual = draft.finish()
-      if actual == blob { return try draft.publish(as: target) }
+      if actual == blob {
+        try access.recordDownload()
+        return try draft.publish(as: target)
+      }
       try draft.empty()
       // Bytes that another endpoint or a power failure has left are not this endpoint's fault.
       if inherited > 0 { continue }

@@ -22,6 +22,8 @@ public final class ImageService {
   private var pulls: [Pull: [Client]] = [:]
   private var isCollecting = false
   private var isClosed = false
+  /// Returns the node's credentials for an image. It runs on a pull thread, and may block.
+  public var credentials: @Sendable (ImageReference) -> ProvidedCredentials = { _ in .init() }
 
   private struct Pull: Hashable {
     let name: ImageReference
@@ -137,11 +139,11 @@ public final class ImageService {
       guard progress.totalBytes > 0 else { return }
       for client in pulls[pull] ?? [] { client.progress(progress) }
     }
-    offload(to: pullers) { [folder, registriesFile, cluster, network] in
+    offload(to: pullers) { [folder, registriesFile, cluster, network, credentials] in
       let work = {
         try folder.pull(
           pull.name, settings: .read(registriesFile, cluster: cluster),
-          secrets: PullSecrets(pull.secrets)
+          secrets: PullSecrets(pull.secrets), provided: credentials(pull.name)
         ) { latest in layers.with { $0 = latest } }
       }
       guard let network else { return try work() }

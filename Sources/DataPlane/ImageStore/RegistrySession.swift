@@ -1,90 +1,142 @@
 import Base
 import Crypto
+import EventLoop
 import HTTP
 import ImageStoreCore
+import Linux
 import Transport
 
-/// Carries out the fetches of one pull on one route. They may run on several threads at once, and
-/// share the token.
+/// Performs the fetches of one pull on one route. Fetches may run on several threads at once, and
+/// share the access token and the connections.
 final class RegistrySession: Sendable {
-  private let route: PullPlan.Route
+  let route: PullPlan.Route
   private let settings: RegistrySettings
+  private let connections: RegistryConnections
   private let authorization = Guarded<String?>(nil)
-  /// Reading the system's authorities takes longer than fetching a small layer.
-  private let contexts = Guarded<[RegistrySettings.Server: TLSContext]>([:])
 
-  /// No token and no error's text is read beyond this.
-  private static let answerBytesMax = 256 << 10
+  /// The result of one request.
+  private enum Step {
+    /// The content was received, with the digest that the server specified.
+    case done(ContentDigest?)
+    case next(after: Duration)
+  }
+
+  /// The size limit for the body of a token or error response.
+  private static let bodyBytesMax = 256 << 10
 
   init(_ route: PullPlan.Route, settings: RegistrySettings) {
     self.route = route
     self.settings = settings
+    connections = RegistryConnections(to: route.endpoint, settings: settings)
   }
 
-  /// The pod's secret, if the registry has asked for one.
+  /// The pod's secret, if the registry has required authentication.
   var secretShown: RegistryCredential? { authorization.with { $0 } == nil ? nil : route.secret }
 
-  /// Adds what the draft lacks, and stops once it holds more than `bytesMax`. Answers the digest
-  /// that the server states, if it states one.
+  /// Appends the missing content to the draft, and stops once the draft exceeds `bytesMax`.
+  /// Returns the digest that the server specifies, if any.
   @discardableResult
   func fetch(
     _ resource: RegistryFetch.Resource, into draft: BlobDraft, bytesMax: Int64,
     progress: (Int64) -> Void = { _ in }
   ) throws -> ContentDigest? {
-    var fetch = RegistryFetch(resource, on: route, authorization: authorization.with { $0 })
+    try run(resource, into: draft) { part in
+      try draft.append(part)
+      progress(min(draft.sizeBytes, bytesMax))
+      return draft.sizeBytes <= bytesMax
+    }
+  }
+
+  /// Returns the digest of a manifest from a HEAD request, or nil if that takes a GET request.
+  func digest(of version: ImageReference.Version) throws -> ContentDigest? {
+    do {
+      return try run(.manifest(version), into: nil) { _ in false }
+    } catch {
+      guard let refusal = error as? ImageError, RegistryFetch.retriesWithGet(after: refusal) else {
+        throw error
+      }
+      return nil
+    }
+  }
+
+  /// Sends requests until the content is complete or `store` returns false. Without a draft, it
+  /// sends HEAD instead of GET.
+  private func run(
+    _ resource: RegistryFetch.Resource, into draft: BlobDraft?, store: (Bytes) throws -> Bool
+  ) throws -> ContentDigest? {
+    var fetch = try RegistryFetch(
+      resource, on: route, authorization: authorization.with { $0 }, isHead: draft == nil)
     while true {
-      let download = try HTTPDownload(
-        fetch.url, fields: fetch.fields(from: draft.sizeBytes), tls: context(for: fetch.url),
-        patience: settings.stallTimeout)
-      do {
-        let head = try download.head()
-        guard let offset = fetch.contentOffset(head.status, head.fields) else {
-          try fetch.answered(head.status, head.fields, body: Self.answer(of: download))
-          continue
-        }
-        authorization.with { $0 = fetch.authorization ?? $0 }
-        if offset == 0 { try draft.empty() }
-        while draft.sizeBytes <= bytesMax, let part = try download.read() {
-          try draft.append(part)
-          progress(min(draft.sizeBytes, bytesMax))
-        }
-        return head.fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) }
-      } catch let error as HTTPClientError {
-        let failure: ImageError =
-          error == .timedOut
-          ? .stalled(subject: fetch.subject, for: settings.stallTimeout)
-          : .connection(subject: fetch.subject, reason: error.description)
-        try fetch.broke(failure, at: draft.sizeBytes)
+      switch try step(&fetch, into: draft, store: store) {
+      case .done(let digest): return digest
+      case .next(let delay): if delay > .zero { _ = try EventLoop().run(atMost: delay) { false } }
       }
     }
   }
 
-  private static func answer(of download: HTTPDownload) throws(HTTPClientError) -> Bytes {
-    var body = ByteBuffer()
-    while body.count < answerBytesMax, let part = try download.read() { body.write(part) }
-    return body.take()
+  private func step(
+    _ fetch: inout RegistryFetch, into draft: BlobDraft?, store: (Bytes) throws -> Bool
+  ) throws -> Step {
+    let request = fetch.request(storedBytes: draft?.sizeBytes ?? 0)
+    let proxy = try settings.proxies.proxy(for: request.url)
+    let subject = fetch.subject + (proxy.map { " through \($0)" } ?? "")
+    let failure: (error: ImageError, isTemporary: Bool)
+    do {
+      return try connections.send(request, through: proxy) { response -> Step in
+        let (status, fields) = (response.status, response.fields)
+        guard let offset = fetch.contentOffset(status, fields) else {
+          let body = try Self.body(from: response.connection)
+          return .next(
+            after: try fetch.received(status, fields, body: body, now: Machine.wallTime()))
+        }
+        let accepted = fetch.authorization
+        authorization.with { $0 = accepted ?? $0 }
+        if offset == 0 { try draft?.empty() }
+        while let part = try response.connection.read(), try store(part) {}
+        return .done(fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) })
+      }
+    } catch let error as HTTPClientError {
+      let stalled = ImageError.stalled(subject: subject, for: settings.stallTimeout)
+      let broken = ImageError.connection(subject: subject, reason: error.reason)
+      failure = (error == .timedOut ? stalled : broken, error.isTemporary)
+    } catch let refusal as RegistryConnections.ProxyRefusal {
+      let status = refusal.status.rawValue
+      failure = (.proxyRefused(subject: subject, status: status), (502...504).contains(status))
+    } catch ImageError.refused(_, let status, let detail) {
+      // The response to a plain HTTP request may come from the proxy itself.
+      throw ImageError.refused(subject: subject, status: status, detail: detail)
+    }
+    return .next(
+      after: try fetch.connectionFailed(
+        failure.error, isTemporary: failure.isTemporary, storedBytes: draft?.sizeBytes ?? 0))
   }
 
-  private func context(for url: URL) throws(ImageError) -> TLSContext? {
-    guard url.scheme == "https" else { return nil }
-    let server = settings.server(at: url)
-    if let known = contexts.with({ $0[server] }) { return known }
-    var tls = TLSSettings.client(trustedFile: server.trustedFile, protocols: ["http/1.1"])
-    if server.skipsVerification { tls.verification = .none }
-    if let certificate = server.certificateFile, let key = server.keyFile {
-      tls.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+  private static func body(from connection: BlockingHTTPConnection) throws(HTTPClientError) -> Bytes
+  {
+    var body = ByteBuffer()
+    while body.count < bodyBytesMax, let part = try connection.read() { body.write(part) }
+    return body.take()
+  }
+}
+
+extension HTTPClientError {
+  /// Whether the server accepted the connection and then closed it without a TLS error.
+  fileprivate var isTemporary: Bool {
+    switch self {
+    case .cutShort(.tls(let error)), .unreachable(.closed(_, .tls(let error))): error == .truncated
+    case .unreachable(.closed(_, .connection(let errno))): errno == .connectionReset
+    case .cutShort: true
+    case .unreachable, .unsupportedScheme, .broken, .bodyTooLarge, .timedOut: false
     }
-    do throws(CryptoError) {
-      let context = try TLSContext(tls)
-      contexts.with { $0[server] = context }
-      return context
-    } catch {
-      throw .connection(subject: "TLS for \(url.authority)", reason: error.description)
-    }
+  }
+
+  /// The description. A failed TLS handshake in a tunnel is not reported as a truncated response.
+  fileprivate var reason: String {
+    if case .cutShort(.tls(let error)) = self { error.description } else { description }
   }
 }
 
 extension RegistryCredential {
-  /// Stands for the credential in the catalog, which keeps no password.
-  var fingerprint: String { ContentDigest(of: Bytes(basic)).hex }
+  /// Identifies the credential in the catalog, which stores no passwords.
+  var fingerprint: String { ContentDigest(of: Bytes(identity)).hex }
 }

@@ -13,8 +13,10 @@ public enum ImageError: Error, Equatable, Sendable {
   case refused(subject: String, status: UInt16, detail: String)
   case connection(subject: String, reason: String)
   case stalled(subject: String, for: Duration)
-  /// Each endpoint that was asked for an image, with its failure.
-  case endpoints([EndpointFailure])
+  /// An HTTP proxy did not forward a request.
+  case proxyRefused(subject: String, status: UInt16)
+  /// The failure of each endpoint that was tried, and of each credential provider that failed.
+  case endpoints([EndpointFailure], providerErrors: [String])
   /// This host failed, so that another registry would not help.
   case host(action: String, reason: String)
   case diskFull(folder: String)
@@ -56,8 +58,14 @@ extension ImageError: CustomStringConvertible {
     case .connection(let subject, let reason): "\(subject): \(reason)"
     case .stalled(let subject, let silence):
       "\(subject): download stalled, no data received for \(silence)"
-    case .endpoints(let failures):
-      failures.map { "\($0.endpoint): \($0.error.text)" }.joined(separator: "; then ")
+    case .proxyRefused(let subject, let status):
+      "\(subject): the proxy responded with status \(status); "
+        + ([401, 407].contains(status)
+          ? "check the user name and password in the proxy URL"
+          : "check that the proxy allows and can reach this host, or add the host to NO_PROXY")
+    case .endpoints(let failures, let providerErrors):
+      (providerErrors + failures.map { "\($0.endpoint): \($0.error.text)" })
+        .joined(separator: "; then ")
     case .host(let action, let reason): "cannot \(action): \(reason)"
     case .diskFull(let folder):
       "no space left on device in \(folder): free some space, for example by removing "

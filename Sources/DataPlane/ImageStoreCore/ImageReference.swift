@@ -38,7 +38,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     try require(Self.isHost(host), "\(host) is not a valid registry host")
     try require(path == path.lowercased(), "the repository name must be lowercase")
     try require(
-      path.count <= 255 && parts.allSatisfy(Self.isPathPart),
+      Self.isRepositoryPath(path),
       "the repository name must be at most 255 letters and digits, separated by . _ - or /")
     try require(tag.map(Self.isTag) ?? true, "the tag must be 1 to 128 letters, digits, . _ or -")
     try require(
@@ -63,6 +63,11 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
   static func canonical(registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? dockerHub : host
+  }
+
+  static func isRepositoryPath(_ path: String) -> Bool {
+    path.count <= 255
+      && path.split(byte: "/", omittingEmptySubsequences: false).allSatisfy(isPathPart)
   }
 
   /// The first part is a registry only where it does not look like a user of Docker Hub.

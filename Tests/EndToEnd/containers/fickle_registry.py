@@ -9,6 +9,7 @@ import io
 import json
 import platform
 import socket
+import ssl
 import tarfile
 import threading
 from urllib.parse import parse_qs, urlsplit
@@ -16,9 +17,10 @@ from urllib.parse import parse_qs, urlsplit
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 OCI = "application/vnd.oci.image."
 USER, PASSWORD = "ada", "open:sesame"
+IDENTITY_TOKEN = "refresh+me/1"
 BASIC = "Basic " + base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
 
-Request = collections.namedtuple("Request", "repository kind name headers query")
+Request = collections.namedtuple("Request", "repository kind name headers query method")
 
 
 def digest(contents):
@@ -67,14 +69,26 @@ class Registry(http.server.ThreadingHTTPServer):
     stall           No byte of a layer comes after the first PIECE.
     rangeless       Range is ignored.
     together        No layer comes until three are asked for at once.
+    range-refused   A request with Range gets status 400.
+    head-refused    A HEAD request gets status 405.
+    quota           A GET request for a manifest gets status 429.
+    no-layers       Every layer is unknown.
+
+    `faults` lists the responses to the next layer requests: a status and its header fields, or
+    None to close the connection. `cdn` is the URL to which blobs are redirected.
     """
 
     PIECE = 20_000
     request_queue_size = 64
 
-    def __init__(self):
+    def __init__(self, host="127.0.0.1", tls=None):
         super().__init__(("127.0.0.1", 0), Answer)
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, True, do_handshake_on_connect=False)
+        self.address = f"{host}:{self.server_port}"
+        self.url = f"{'https' if tls else 'http'}://{self.address}"
+        self.cdn = f"http://localhost:{self.server_port}"
+        self.faults, self.connections = [], []
         self.blobs, self.tags, self.requests, self.stalled = {}, {}, [], set()
         self.moods = collections.defaultdict(set)
         self.three = threading.Barrier(3, timeout=30)
@@ -117,32 +131,46 @@ class Registry(http.server.ThreadingHTTPServer):
 
 class Answer(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
 
     def log_message(self, *_):
         pass
 
     def handle(self):
+        self.server.connections.append(self.client_address)
         try:
             super().handle()
-        except ConnectionError:
-            pass  # Tests kill clients.
+        except (ConnectionError, ssl.SSLError):
+            pass  # Tests kill clients, and clients reject certificates.
+
+    def do_HEAD(self):
+        self.do_GET()
+
+    def do_POST(self):
+        form = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.token(form, (form["grant_type"], form["refresh_token"])
+                   == (["refresh_token"], [IDENTITY_TOKEN]))
 
     def do_GET(self):
         url, server = urlsplit(self.path), self.server
         query = parse_qs(url.query)
         if url.path == "/token":
-            return self.token(query)
-        _, root, repository, kind, name = url.path.split("/")
-        server.requests.append(Request(repository, kind, name, self.headers, query))
+            return self.token(query, self.headers["Authorization"] == BASIC)
+        _, root, *path, kind, name = url.path.split("/")
+        repository = "/".join(path)
+        server.requests.append(Request(repository, kind, name, self.headers, query, self.command))
         moods = server.moods[repository]
+        if self.command == "HEAD" and "head-refused" in moods:
+            return self.answer(405)
+        if (self.command, kind) == ("GET", "manifests") and "quota" in moods:
+            return self.answer(429, Retry_After=3600)
         if root == "v2" and moods & {"token", "private"}:
             if self.headers["Authorization"] != f"Bearer for-{repository}":
                 return self.answer(401, WWW_Authenticate=(
                     f'Bearer realm="{server.url}/token",service="fickle, inc",'
                     f'scope="repository:{repository}:pull"'))
         if root == "v2" and kind == "blobs" and "redirect" in moods:
-            return self.answer(
-                307, Location=f"http://localhost:{server.server_port}/cdn/{repository}/blobs/{name}")
+            return self.answer(307, Location=f"{server.cdn}/cdn/{repository}/blobs/{name}")
         name = name if name in server.blobs else server.tags.get(repository)
         if name is None or "missing" in moods:
             return self.answer(404, b'{"errors":[{"message":"manifest unknown"}]}')
@@ -153,15 +181,22 @@ class Answer(http.server.BaseHTTPRequestHandler):
             return self.answer(404)
         self.answer(200, contents + b" " * ("lie" in moods), Docker_Content_Digest=name)
 
-    def token(self, query):
+    def token(self, query, is_user):
         repository = query["scope"][0].split(":")[1]
-        is_allowed = self.headers["Authorization"] == BASIC or (
-            "private" not in self.server.moods[repository])
+        is_allowed = is_user or "private" not in self.server.moods[repository]
         if not is_allowed or query["service"] != ["fickle, inc"]:
             return self.answer(401, b'{"details":"who are you"}')
         self.answer(200, json.dumps({"token": f"for-{repository}"}).encode())
 
     def layer(self, contents, moods):
+        if self.server.faults:
+            fault = self.server.faults.pop(0)
+            self.close_connection = fault is None
+            return fault and self.answer(fault[0], **fault[1])
+        if "no-layers" in moods:
+            return self.answer(404)
+        if "range-refused" in moods and self.headers["Range"]:
+            return self.answer(400)
         if "together" in moods:
             self.server.three.wait()
         if "corrupt" in moods:
@@ -173,6 +208,7 @@ class Answer(http.server.BaseHTTPRequestHandler):
         piece = self.server.PIECE
         end = piece if "stall" in moods else start + piece if "cut" in moods else size
         self.wfile.write(contents[start:end])
+        self.close_connection = end < size
         if "stall" in moods:
             self.server.stalled.add(self.connection)
             try:
@@ -185,4 +221,5 @@ class Answer(http.server.BaseHTTPRequestHandler):
         for name, value in {"Content_Length": len(body), **fields}.items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
-        self.wfile.write(body)
+        if self.command != "HEAD":
+            self.wfile.write(body)

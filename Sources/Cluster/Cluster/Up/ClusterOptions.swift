@@ -196,6 +196,7 @@ struct ClusterOptions {
       throw BadFlag("--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
     }
     _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
+    _ = try agent.credentialProviders()
     _ = try agent.values.isOn("host-processes")
     _ = try agent.values.tlsPolicy()
     return flags

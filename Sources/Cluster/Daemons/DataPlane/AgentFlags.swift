@@ -68,6 +68,7 @@ public struct AgentFlags {
     EvictionFlags.declare(in: &flags)
     declareAPIServers(in: &flags)
     declareContainers(in: &flags)
+    declareCredentialProviders(in: &flags)
     declareNetwork(in: &flags)
     return flags
   }
@@ -172,6 +173,7 @@ public struct AgentFlags {
     if let file = try path("registries") { configuration.registriesFile = file }
     configuration.manifestFolder =
       try path("pod-manifest-path") ?? configuration.folder + "/manifests"
+    configuration.credentialProviders = try credentialProviders()
     configuration.pullNetwork = try path("pull-network")
     configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try network()

@@ -1,26 +1,42 @@
 import HTTP
 
-/// The ways to an image, tried one after the other: at each endpoint the pod's secrets, and then
-/// the node's own credential or none.
+/// The order in which a pull tries endpoints and credentials. At each endpoint it tries the pod's
+/// secrets, then those of credential providers, and then the one in `registries.yaml` or none.
 public struct PullPlan: Sendable {
-  private var routes: [Route]
+  private var routes: [Route] = []
   private var failures: [ImageError.EndpointFailure] = []
+  private let providerErrors: [String]
 
-  /// One endpoint, asked as one user.
+  /// One endpoint with one credential.
   public struct Route: Equatable, Sendable {
-    let name: ImageReference
-    let endpoint: RegistryEndpoint
+    public let name: ImageReference
+    public let endpoint: RegistryEndpoint
+    /// The repository's path at this endpoint, after `rewrite` rules.
+    let path: String
     /// The pod's credential that this route tries, if any.
     public let secret: RegistryCredential?
     let credential: RegistryCredential?
+    /// Whether another endpoint is tried if this one fails.
+    let hasFallback: Bool
   }
 
-  public init(_ name: ImageReference, settings: RegistrySettings, secrets: PullSecrets) {
-    routes = settings.endpoints(of: name.registry).flatMap { endpoint in
-      let own = settings.server(at: endpoint.url).credential
-      let names = [name.repository, endpoint.url.authority + "/" + name.path]
-      let tried: [RegistryCredential?] = secrets.credentials(for: names) + [nil]
-      return tried.map { Route(name: name, endpoint: endpoint, secret: $0, credential: $0 ?? own) }
+  public init(
+    _ name: ImageReference, settings: RegistrySettings, secrets: PullSecrets,
+    provided: ProvidedCredentials = ProvidedCredentials()
+  ) {
+    providerErrors = provided.errors
+    let endpoints = settings.endpoints(of: name.registry)
+    for endpoint in endpoints {
+      let path = settings.path(of: name, at: endpoint)
+      func route(_ credential: RegistryCredential?, isSecret: Bool = false) -> Route {
+        Route(
+          name: name, endpoint: endpoint, path: path, secret: isSecret ? credential : nil,
+          credential: credential, hasFallback: endpoint != endpoints.last)
+      }
+      let names = [name.repository] + [name.path, path].map { endpoint.url.authority + "/" + $0 }
+      routes += secrets.credentials(for: names).map { route($0, isSecret: true) }
+      routes += provided.secrets.flatMap { $0.credentials(for: names) }.map { route($0) }
+      routes.append(route(settings.server(at: endpoint.url).credential))
     }
     precondition(!routes.isEmpty, "every registry has an endpoint")
   }
@@ -28,8 +44,8 @@ public struct PullPlan: Sendable {
   /// The route to try now.
   public var route: Route { routes[0] }
 
-  /// Moves on to the next route that may help. Where none is left it throws the pull's failure,
-  /// which tells what each endpoint did.
+  /// Advances to the next route that may succeed. If none is left, throws an error that lists the
+  /// failure of each endpoint.
   public mutating func failed(_ error: ImageError) throws(ImageError) {
     if case .host = error { throw error }
     if case .diskFull = error { throw error }
@@ -37,10 +53,10 @@ public struct PullPlan: Sendable {
     let failure = ImageError.EndpointFailure(endpoint: endpoint, error: error)
     if !failures.contains(failure) { failures.append(failure) }
     if !Self.dependsOnUser(error) { routes.removeAll { $0.endpoint == endpoint } }
-    if routes.isEmpty { throw .endpoints(failures) }
+    if routes.isEmpty { throw .endpoints(failures, providerErrors: providerErrors) }
   }
 
-  /// Some registries hide a repository from a user behind "not found".
+  /// Some registries respond with "not found" to a user who lacks access to a repository.
   private static func dependsOnUser(_ error: ImageError) -> Bool {
     if case .refused(_, let status, _) = error { (400..<500).contains(status) } else { false }
   }

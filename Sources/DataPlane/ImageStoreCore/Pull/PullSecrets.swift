@@ -1,39 +1,18 @@
 public import Base
 import JSON
 
-/// A user's name and password for a registry.
-public struct RegistryCredential: Hashable, Sendable {
-  /// The value of an `Authorization` field (RFC 7617).
-  public let basic: String
-
-  /// Reads `auth`, or else `username` and `password`, as Docker's and k3s' files both spell them.
-  init?(_ value: JSONValue) {
-    if let pair = value["auth"]?.string.flatMap(Self.decode), !pair.isEmpty {
-      basic = "Basic " + Base64.encode(pair)
-    } else if let user = value["username"]?.string, let password = value["password"]?.string {
-      basic = "Basic " + Base64.encode(Bytes("\(user):\(password)"))
-    } else {
-      return nil
-    }
-  }
-
-  /// Kubernetes takes line breaks within Base64, and needs no padding.
-  private static func decode(_ text: String) -> Bytes? {
-    let digits = text.filter { !$0.isWhitespace }
-    return Base64.decode(digits + String(repeating: "=", count: -digits.count & 3))
-  }
-}
-
-/// A pod's credentials, each for the repositories that its key matches by the kubelet's rules.
+/// The credentials of a pod or a credential provider. Each applies to the repositories that its
+/// key matches, by the kubelet's rules.
 public struct PullSecrets: Sendable {
   private let entries: [(key: String, credential: RegistryCredential)]
 
   /// Reads `.dockerconfigjson` and `.dockercfg` files. A broken one gives no credential.
   public init(_ files: [Bytes]) {
-    let members = files.flatMap { file in
-      let document = JSONValue(lenient: file)
-      return (document["auths"] ?? document).object?.members ?? []
-    }
+    self.init(documents: files.map { JSONValue(lenient: $0) })
+  }
+
+  init(documents: [JSONValue]) {
+    let members = documents.flatMap { ($0["auths"] ?? $0).object?.members ?? [] }
     // In descending order a longer path comes before its prefix, and a name before a star.
     entries = members.compactMap { member in
       RegistryCredential(member.value).map { (key: Self.normalized(member.name), credential: $0) }
@@ -50,7 +29,7 @@ public struct PullSecrets: Sendable {
   }
 
   /// Turns `https://index.docker.io/v1/` into `docker.io/`.
-  private static func normalized(_ key: String) -> String {
+  static func normalized(_ key: String) -> String {
     let scheme = ["https://", "http://"].first(where: key.hasPrefix) ?? ""
     let (host, rest) = key.dropFirst(scheme.count).cut(at: "/")
     let path = rest ?? ""
@@ -59,7 +38,7 @@ public struct PullSecrets: Sendable {
   }
 
   /// The ports are equal, the host's labels match one by one, and the key's path is a prefix.
-  private static func key(_ key: String, matches repository: String) -> Bool {
+  static func key(_ key: String, matches repository: String) -> Bool {
     let (pattern, name) = (key.cut(at: "/"), repository.cut(at: "/"))
     let (patternHost, host) = (pattern.before.cut(at: ":"), name.before.cut(at: ":"))
     let globs = patternHost.before.split(byte: ".")

@@ -2,26 +2,33 @@ public import Base
 public import HTTP
 import JSON
 
-//   ┌─ redirect, 401 Basic, connection cut after progress
+//   ┌─ redirect, 401 Basic, temporary failure, rejected Range
 //   ▼     │
-//  content ──401 Bearer──▶ token ──200──▶ content ──200, 206──▶ the body is kept
+//  content ──401 Bearer──▶ token ──200──▶ content ──200, 206──▶ the body is stored
 
-/// The requests that get one manifest or blob from one endpoint (OCI distribution specification,
-/// "Pulling"). Its user sends `url` with `fields`, and tells it what came of that.
+/// The sequence of requests that fetches one manifest or blob from one endpoint (OCI distribution
+/// specification, "Pulling"). The caller sends each `request` and reports the result.
 public struct RegistryFetch: Sendable {
-  public private(set) var url: URL
+  private var url: URL
   private let route: PullPlan.Route
   private let resource: Resource
+  private let isHead: Bool
+  /// The URL of the resource at the endpoint.
   private let home: URL
-  /// The URL that was last answered with a challenge, and what meets that challenge.
+  /// The URL that sent the last challenge, and the `Authorization` value that satisfies it.
   private var challenger: URL
   private var proof: String?
-  /// It is set while a token is being asked for.
+  /// The token service, while a token is being requested.
   private var realm: URL?
+  /// The body of the token request, if it uses an identity token.
+  private var tokenForm: String?
   private var wasChallenged = false
   private var redirects = 0
   private var resumptions = 0
-  private var requestedOffset: Int64 = 0
+  private var retry: RetryPolicy
+  private var usesRange: Bool
+  /// The number of content bytes that the caller had at the last request.
+  private var storedBytes: Int64 = 0
 
   public enum Resource: Equatable, Sendable, CustomStringConvertible {
     case manifest(ImageReference.Version)
@@ -35,108 +42,169 @@ public struct RegistryFetch: Sendable {
     }
   }
 
+  public struct Request: Sendable {
+    public var method: Bytes
+    public let url: URL
+    public var fields: HeaderFields
+    public var body = Bytes()
+  }
+
   private static let redirectsMax = 10
   private static let resumptionsMax = 20
 
-  public init(_ resource: Resource, on route: PullPlan.Route, authorization: String?) {
+  /// With `isHead`, only the header fields of the resource are requested.
+  public init(
+    _ resource: Resource, on route: PullPlan.Route, authorization: String?, isHead: Bool = false
+  ) throws(ImageError) {
+    guard ImageReference.isRepositoryPath(route.path) else {
+      throw .invalidName(route.path, reason: "check the rewrite rules in registries.yaml")
+    }
     let base = route.endpoint.url
     let root = base.path.split(byte: "/").joined(separator: "/")
-    let leaf =
+    let (leaf, isBlob) =
       switch resource {
-      case .manifest(let version): "manifests/\(version)"
-      case .blob(let digest): "blobs/\(digest)"
+      case .manifest(let version): ("manifests/\(version)", false)
+      case .blob(let digest): ("blobs/\(digest)", true)
       }
-    // A mirror of several registries learns from `ns` which one is meant.
+    // `ns` names the upstream registry, for a mirror that serves several.
     let query = route.endpoint.isMirror ? "?ns=" + PercentEncoding.encoded(route.name.registry) : ""
-    let target = "/\(root.isEmpty ? "v2" : root)/\(route.name.path)/\(leaf)\(query)"
+    let target = "/\(root.isEmpty ? "v2" : root)/\(route.path)/\(leaf)\(query)"
     guard let url = URL(web: target, relativeTo: base) else {
       preconditionFailure("a valid name gives a valid URL")
     }
     (self.url, home, challenger) = (url, url, url)
     self.route = route
     self.resource = resource
+    self.isHead = isHead
     proof = authorization
+    usesRange = isBlob
+    // A mirror that is down must not delay every pull from the next endpoint for long.
+    retry = RetryPolicy(retriesMax: route.hasFallback && !isBlob ? 1 : 4)
   }
 
-  /// The endpoint's challenge was met with this, and later fetches may begin with it.
+  /// The `Authorization` value that the endpoint has accepted. Later fetches can start with it.
   public var authorization: String? { challenger.hasOrigin(of: home) ? proof : nil }
 
-  /// The fields of the next request, which asks for the content from `offset` on.
-  public mutating func fields(from offset: Int64) -> HeaderFields {
-    requestedOffset = offset
-    var fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
-    // Neither password nor token follows a redirect to another server.
-    if let proof = realm == nil ? proof : password, url.hasOrigin(of: realm ?? challenger) {
-      fields.append("authorization", Bytes(proof))
+  /// Returns the next request. `storedBytes` is the amount of content that the caller already has.
+  public mutating func request(storedBytes: Int64) -> Request {
+    self.storedBytes = storedBytes
+    var request = Request(
+      method: "GET", url: url, fields: ["user-agent": Bytes("keelson/" + ProductVersion.text)])
+    // Credentials are never sent to another scheme, host or port after a redirect.
+    let isSameOrigin = url.hasOrigin(of: realm ?? challenger)
+    if isSameOrigin, let value = realm == nil ? proof : credential?.basic {
+      request.fields.append("authorization", Bytes(value))
     }
-    guard realm == nil else { return fields }
+    guard realm == nil else {
+      if isSameOrigin, let tokenForm {
+        (request.method, request.body) = ("POST", Bytes(tokenForm))
+        request.fields.append("content-type", "application/x-www-form-urlencoded")
+      }
+      return request
+    }
+    if isHead { request.method = "HEAD" }
     if case .manifest = resource {
-      fields.append("accept", Bytes(ImageManifest.acceptedTypes.joined(separator: ", ")))
+      request.fields.append("accept", Bytes(ImageManifest.acceptedTypes.joined(separator: ", ")))
     }
-    if offset > 0 { fields.append("range", Bytes("bytes=\(offset)-")) }
-    return fields
+    if rangeStart > 0 { request.fields.append("range", Bytes("bytes=\(rangeStart)-")) }
+    return request
   }
 
-  /// The place in the content at which an answer's body belongs. Nil means that the body is not
-  /// content, and goes to `answered`.
+  /// Returns the offset in the content at which the response body starts. Returns nil if the body
+  /// is not content; pass such a response to `received`.
   public func contentOffset(_ status: StatusCode, _ fields: HeaderFields) -> Int64? {
     guard realm == nil else { return nil }
     if status == .ok { return 0 }
-    let isAsAsked = fields["content-range"]?.hasPrefix(Bytes("bytes \(requestedOffset)-")) == true
-    return status.rawValue == 206 && isAsAsked ? requestedOffset : nil
+    let isAsRequested = fields["content-range"]?.hasPrefix(Bytes("bytes \(rangeStart)-")) == true
+    return status.rawValue == 206 && isAsRequested ? rangeStart : nil
   }
 
-  /// Prepares the next request after an answer without content, or throws.
-  public mutating func answered(
-    _ status: StatusCode, _ fields: HeaderFields, body: Bytes
-  ) throws(ImageError) {
+  /// Handles a response without content. Returns the delay before the next request, or throws.
+  public mutating func received(
+    _ status: StatusCode, _ fields: HeaderFields, body: Bytes, now: WallTime
+  ) throws(ImageError) -> Duration {
     let document = JSONValue(lenient: body)
     switch status.rawValue {
-    case 200: return try takeToken(from: document)
+    case 200:
+      try takeToken(from: document)
+      return .zero
     case 301, 302, 303, 307, 308:
       redirects += 1
       guard redirects <= Self.redirectsMax else { throw failure("too many redirects") }
-      return try go(to: fields["location"]?.utf8 ?? "")
+      try go(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
+      return .zero
     case 401 where !wasChallenged:
-      (wasChallenged, challenger) = (true, url)
-      let challenges = fields.values(of: "www-authenticate").flatMap { Challenge.all(in: $0.name) }
-      if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
-        return try askForToken(bearer)
-      }
-      proof = password
-      if proof != nil, challenges.contains(where: { $0.scheme == "basic" }) { return }
+      if try respond(to: fields.values(of: "www-authenticate")) { return .zero }
     default: break
     }
-    let detail = (document["errors"]?[0]?["message"] ?? document["details"])?.string
+    let retryAfter = RetryPolicy.retryAfter(fields, now: now)
+    if RetryPolicy.isTemporary(status), let delay = retry.nextDelay(atLeast: retryAfter) {
+      restart()
+      return delay
+    }
+    // Servers reject a range with many different statuses, not only with 416.
+    if realm == nil, rangeStart > 0, retryAfter == nil, ![401, 404, 429].contains(status.rawValue) {
+      usesRange = false
+      restart()
+      return .zero
+    }
+    let message = ["details", "error_description"].compactMap { document[$0] }.first
+    let detail = (document["errors"]?[0]?["message"] ?? message)?.string ?? status.reason
     throw .refused(
       subject: subject, status: status.rawValue,
-      detail: String((detail ?? status.reason).prefix(200)))
+      detail: String(detail.prefix(200)) + (retryAfter.map { ", retry after \($0.goText)" } ?? ""))
   }
 
-  /// Prepares to go on after the connection broke with the content known up to `offset`. Throws
-  /// `error` where the request has brought nothing new.
-  public mutating func broke(_ error: ImageError, at offset: Int64) throws(ImageError) {
-    resumptions += 1
-    guard case .blob = resource, offset > requestedOffset, resumptions <= Self.resumptionsMax
-    else { throw error }
-    // The token and a signed redirect may both have expired meanwhile.
-    (url, wasChallenged, redirects) = (home, false, 0)
+  /// Handles a failed connection, after which the caller has `storedBytes` of the content. Returns
+  /// the delay before the next request, or throws `error`.
+  public mutating func connectionFailed(
+    _ error: ImageError, isTemporary: Bool, storedBytes: Int64
+  ) throws(ImageError) -> Duration {
+    restart()
+    if usesRange, storedBytes > self.storedBytes, resumptions < Self.resumptionsMax {
+      resumptions += 1
+      retry.reset()
+      return .zero
+    }
+    guard isTemporary, let delay = retry.nextDelay() else { throw error }
+    return delay
   }
 
-  /// Names the current request in messages, without a query, which may hold a signature.
+  /// Names the current request in messages. It omits the query, which may contain a signature.
   public var subject: String {
     if realm != nil { return "requesting an access token from \(url.authority)" }
     return resource.description + (url.hasOrigin(of: home) ? "" : " at \(url.authority)")
   }
 
-  /// A server that the endpoint has redirected to gets no password, even if it asks for one.
-  private var password: String? { challenger.hasOrigin(of: home) ? route.credential?.basic : nil }
+  /// Whether a GET may succeed after a HEAD has failed with this error. Some registries do not
+  /// implement HEAD.
+  public static func retriesWithGet(after error: ImageError) -> Bool {
+    guard case .refused(_, let status, _) = error else { return false }
+    return status != 401 && !RetryPolicy.isTemporary(StatusCode(rawValue: status))
+  }
 
-  private mutating func go(to location: String) throws(ImageError) {
+  private var rangeStart: Int64 { usesRange ? storedBytes : 0 }
+
+  /// Whether the content is verified against a digest, which detects changes in transit.
+  private var hasKnownDigest: Bool {
+    if case .manifest(.tag) = resource { false } else { !isHead }
+  }
+
+  /// The route's credential. The target of a redirect never gets it, even after a challenge.
+  private var credential: RegistryCredential? {
+    challenger.hasOrigin(of: home) ? route.credential : nil
+  }
+
+  /// Starts again at the endpoint, because the token and a signed redirect may have expired.
+  private mutating func restart() {
+    (url, realm, wasChallenged, redirects) = (home, nil, false, 0)
+  }
+
+  private mutating func go(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
     guard !location.isEmpty, let next = URL(web: location, relativeTo: url) else {
       throw failure("the server redirected to an invalid URL")
     }
-    guard next.scheme == "https" || url.scheme == "http" else {
+    guard next.scheme == "https" || url.scheme == "http" || allowsHTTP else {
       throw failure(
         "refusing to follow a redirect from HTTPS to http://\(next.authority), "
           + "which is not encrypted")
@@ -144,23 +212,47 @@ public struct RegistryFetch: Sendable {
     url = next
   }
 
-  private mutating func askForToken(_ challenge: Challenge) throws(ImageError) {
+  /// Prepares the request that satisfies a challenge. Returns false if there is none.
+  private mutating func respond(to fields: [Bytes]) throws(ImageError) -> Bool {
+    (wasChallenged, challenger, proof) = (true, url, nil)
+    let challenges = fields.flatMap { Challenge.all(in: $0.name) }
+    if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
+      if case .bearerToken(let token)? = credential {
+        proof = "Bearer " + token
+      } else {
+        try requestToken(bearer)
+      }
+      return true
+    }
+    proof = credential?.basic
+    return proof != nil && challenges.contains { $0.scheme == "basic" }
+  }
+
+  private mutating func requestToken(_ challenge: Challenge) throws(ImageError) {
     guard let place = challenge.parameters["realm"] else {
       throw failure("the server requires a token but did not specify the token service URL (realm)")
     }
-    let scopes = challenge.parameters["scope"] ?? "repository:\(route.name.path):pull"
-    var query = scopes.split(byte: " ").map { "scope=" + PercentEncoding.encoded(String($0)) }
-    if let service = challenge.parameters["service"] {
-      query += ["service=" + PercentEncoding.encoded(service)]
+    let scopes = challenge.parameters["scope"] ?? "repository:\(route.path):pull"
+    let service = challenge.parameters["service"].map { [("service", $0)] } ?? []
+    func encoded(_ pairs: [(String, String)]) -> String {
+      pairs.map { $0.0 + "=" + PercentEncoding.encoded($0.1) }.joined(separator: "&")
     }
-    try go(to: place + (place.contains("?") ? "&" : "?") + query.joined(separator: "&"))
+    if case .identityToken(let token)? = credential {
+      // OAuth 2.0 refresh token grant (RFC 6749 §6).
+      let grant = [("grant_type", "refresh_token"), ("refresh_token", token)]
+      tokenForm = encoded(grant + [("client_id", "keelson"), ("scope", scopes)] + service)
+      try go(to: place)
+    } else {
+      tokenForm = nil
+      let query = encoded(scopes.split(byte: " ").map { ("scope", String($0)) } + service)
+      try go(to: place + (place.contains("?") ? "&" : "?") + query)
+    }
     realm = url
   }
 
-  private mutating func takeToken(from answer: JSONValue) throws(ImageError) {
-    let tokens = ["token", "access_token"].compactMap { answer[$0]?.string }
-    guard let token = tokens.first(where: { !$0.isEmpty }),
-      token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+  private mutating func takeToken(from response: JSONValue) throws(ImageError) {
+    let tokens = ["token", "access_token"].compactMap { response[$0]?.string }
+    guard let token = tokens.first(where: { !$0.isEmpty }), RegistryCredential.isToken(token)
     else { throw failure("the response does not contain a token") }
     (proof, realm, url) = ("Bearer " + token, nil, challenger)
   }

@@ -1,47 +1,136 @@
 public import Base
 public import HTTP
 import JSON
+import Regex
 
-/// A server that answers for a registry.
+/// A server from which the images of a registry are pulled.
 public struct RegistryEndpoint: Equatable, Sendable, CustomStringConvertible {
-  /// Its path, where it has one, stands in place of `/v2`.
+  /// If the URL has a path, the path replaces `/v2`.
   let url: URL
   let isMirror: Bool
 
   public var description: String { (isMirror ? "mirror " : "") + url.description }
 }
 
-/// A node's mirrors, passwords and certificates, in the format of k3s' `registries.yaml`.
+/// A node's mirrors, credentials and certificates, in the format of k3s' `registries.yaml`.
 public struct RegistrySettings: Sendable {
-  /// A server that is silent for this long has failed.
+  /// A request fails if the server sends no data for this long.
   public private(set) var stallTimeout = Duration.seconds(60)
-  private var mirrors: [String: [URL]] = [:]
+  public var proxies = ProxySettings()
+  private var mirrors: [String: Mirror] = [:]
   private var servers: [String: Server] = [:]
   private var isMirrorsOnly = false
   private var clusterRegistry: URL?
 
-  /// The settings for one host and port.
-  public struct Server: Hashable, Sendable {
-    var credential: RegistryCredential?
+  /// The TLS settings for a server.
+  public struct TLS: Hashable, Sendable {
     public var trustedFile: String?
+    public var includesSystemRoots = true
     public var certificateFile: String?
     public var keyFile: String?
     public var skipsVerification = false
   }
 
+  /// The settings for one host and port.
+  struct Server: Hashable, Sendable {
+    var credential: RegistryCredential?
+    var tls: TLS?
+  }
+
+  private struct Mirror {
+    var urls: [URL] = []
+    var rewrites: [(pattern: CapturingPattern, template: String)] = []
+  }
+
+  private static let dockerHubHost = "registry-1.docker.io"
+
   public init() {}
 
-  /// Refuses a key that is not honoured, since a slip here sends pulls to the wrong place.
+  /// Rejects unknown keys, because a misspelled key would send pulls to the wrong server.
   public init(_ text: Bytes, file: String) throws(ImageError) {
+    // This dialect keeps the spelling of an unquoted password such as 0123.
+    var options = YAMLOptions()
+    options.dialect = .compose
     do {
-      try read(Setting(YAMLDocument.documents(in: text).first?.value))
+      try read(
+        Setting(YAMLDocument.documents(in: text).first?.value),
+        verbatim: Setting(YAMLDocument.documents(in: text, options: options).first?.value))
     } catch {
       throw .settings(file: file, reason: "\(error)")
     }
   }
 
-  private mutating func read(_ root: Setting) throws(SettingError) {
-    try root.allow("mirrors", "configs", "disable-default-registry-endpoint", "stall-timeout")
+  /// Sets the certificates for the cluster's registry. They are used for no other server.
+  public mutating func trustClusterRegistry(
+    trustedFile: String?, certificateFile: String?, keyFile: String?
+  ) {
+    let authority = "\(ClusterRegistry.address):\(ClusterRegistry.pullPort)"
+    clusterRegistry = URL(web: "https://" + authority)
+    servers[authority] = Server(
+      tls: TLS(
+        trustedFile: trustedFile, includesSystemRoots: false, certificateFile: certificateFile,
+        keyFile: keyFile))
+  }
+
+  /// Returns the TLS settings for a request during a pull from `endpoint`. A token service or the
+  /// target of a redirect uses the endpoint's settings, unless it has settings of its own.
+  public func tls(for url: URL, from endpoint: RegistryEndpoint) -> TLS {
+    if let own = servers[Self.key(url.authority)] { return own.tls ?? TLS() }
+    let inherited = endpoint.url == clusterRegistry ? nil : server(at: endpoint.url).tls
+    return inherited ?? servers["*"]?.tls ?? TLS()
+  }
+
+  func server(at url: URL) -> Server {
+    servers[Self.key(url.authority)] ?? servers["*"] ?? Server()
+  }
+
+  /// Returns the registry's mirrors and then the registry itself, in the order to try them.
+  func endpoints(of registry: String) -> [RegistryEndpoint] {
+    // A mirror for "*" must not serve the cluster's own images.
+    if registry == ClusterRegistry.name, mirrors[registry] == nil, let clusterRegistry {
+      return [RegistryEndpoint(url: clusterRegistry, isMirror: false)]
+    }
+    let listed = mirror(of: registry).urls
+    let host = registry == ImageReference.dockerHub ? Self.dockerHubHost : registry
+    let own = isMirrorsOnly && !listed.isEmpty ? [] : Self.urls(of: host)
+    return (listed + own.filter { !listed.contains($0) })
+      .map { RegistryEndpoint(url: $0, isMirror: $0.authority != host) }
+  }
+
+  /// Returns the repository's path at an endpoint. As in k3s, `rewrite` applies only to listed
+  /// endpoints, and only the first rule that changes the path is used.
+  func path(of name: ImageReference, at endpoint: RegistryEndpoint) -> String {
+    let mirror = mirror(of: name.registry)
+    guard mirror.urls.contains(endpoint.url) else { return name.path }
+    return mirror.rewrites.map { $0.pattern.replacingMatches(in: name.path, with: $0.template) }
+      .first { $0 != name.path } ?? name.path
+  }
+
+  private func mirror(of registry: String) -> Mirror {
+    mirrors[registry] ?? mirrors["*"] ?? Mirror()
+  }
+
+  /// Returns the URLs for an address. Without a scheme it uses HTTPS, and then HTTP on loopback.
+  private static func urls(of address: String) -> [URL] {
+    if address.contains(bytes: "://") { return URL(web: address).map { [$0] } ?? [] }
+    return ["https", "http"].compactMap { URL(web: "\($0)://\(address)") }.filter {
+      $0.scheme == "https" || $0.host == "localhost" || IPAddress($0.host)?.isLoopback == true
+    }
+  }
+
+  /// Returns the canonical `host:port` for a key in the file, which may also be a URL.
+  private static func key(_ name: String) -> String {
+    name == "_default" ? "*" : ImageReference.canonical(registry: URL(web: name)?.authority ?? name)
+  }
+}
+
+// MARK: - Parsing
+
+extension RegistrySettings {
+  /// `verbatim` is the same document, in which unquoted values keep their spelling.
+  private mutating func read(_ root: Setting, verbatim: Setting) throws(SettingError) {
+    try root.allow(
+      "mirrors", "configs", "auths", "disable-default-registry-endpoint", "stall-timeout")
     isMirrorsOnly = try root["disable-default-registry-endpoint"].ifPresent?.bool() ?? false
     if let text = try root["stall-timeout"].ifPresent?.string() {
       guard let time = Duration(goText: text), time > .zero, time <= .seconds(3600) else {
@@ -50,88 +139,69 @@ public struct RegistrySettings: Sendable {
       stallTimeout = time
     }
     for name in try root["mirrors"].keys() {
-      mirrors[ImageReference.canonical(registry: name)] = try Self.urls(root["mirrors"][name])
+      mirrors[Self.key(name)] = try Self.readMirror(root["mirrors"][name])
     }
     for name in try root["configs"].keys() {
-      servers[ImageReference.canonical(registry: name)] = try Self.server(root["configs"][name])
+      try root["configs"][name].allow("auth", "tls")
+      servers[Self.key(name)] = try Server(
+        credential: Self.readCredential(verbatim["configs"][name]["auth"]),
+        tls: Self.readTLS(root["configs"][name]["tls"]))
+    }
+    // `auths` is the deprecated form of `configs.*.auth`.
+    for name in try root["auths"].keys() {
+      let credential = try Self.readCredential(verbatim["auths"][name])
+      var server = servers[Self.key(name)] ?? Server(tls: servers["*"]?.tls)
+      server.credential = server.credential ?? credential
+      servers[Self.key(name)] = server
     }
   }
 
-  /// Has images of the cluster's own registry pulled with these files, which count for no other
-  /// server.
-  public mutating func trustClusterRegistry(
-    trustedFile: String?, certificateFile: String?, keyFile: String?
-  ) {
-    let authority = "\(ClusterRegistry.address):\(ClusterRegistry.pullPort)"
-    clusterRegistry = URL(web: "https://" + authority)
-    servers[authority] = Server(
-      trustedFile: trustedFile, certificateFile: certificateFile, keyFile: keyFile)
-  }
-
-  public func server(at url: URL) -> Server {
-    servers[ImageReference.canonical(registry: url.authority)] ?? servers["*"] ?? Server()
-  }
-
-  /// The registry's mirrors and then the registry itself, in the order in which they are asked.
-  func endpoints(of registry: String) -> [RegistryEndpoint] {
-    // A mirror for "*" must not answer for the cluster's own images.
-    if registry == ClusterRegistry.name, mirrors[registry] == nil, let clusterRegistry {
-      return [RegistryEndpoint(url: clusterRegistry, isMirror: false)]
-    }
-    let listed = mirrors[registry] ?? mirrors["*"] ?? []
-    let host = registry == ImageReference.dockerHub ? "registry-1.docker.io" : registry
-    let own = ["https", "http"].compactMap { URL(web: "\($0)://\(host)") }
-      .filter { $0.scheme == "https" || ["localhost", "127.0.0.1", "::1"].contains($0.host) }
-    let fallbacks = isMirrorsOnly && !listed.isEmpty ? [] : own.filter { !listed.contains($0) }
-    return (listed + fallbacks).map { RegistryEndpoint(url: $0, isMirror: $0.authority != host) }
-  }
-
-  private static func urls(_ mirror: Setting) throws(SettingError) -> [URL] {
-    try mirror.allow("endpoint")
-    let endpoints = mirror["endpoint"]
-    return try endpoints.list().map { endpoint throws(SettingError) in
-      let text = endpoint.value.string ?? ""
-      guard let url = URL(web: text.contains("://") ? text : "https://" + text) else {
-        throw SettingError(path: endpoints.path, "must contain URLs such as https://host:5000")
+  private static func readMirror(_ setting: Setting) throws(SettingError) -> Mirror {
+    try setting.allow("endpoint", "rewrite")
+    var mirror = Mirror()
+    for endpoint in try setting["endpoint"].list() {
+      let found = urls(of: endpoint.value.string ?? "")
+      guard !found.isEmpty else {
+        throw SettingError(
+          path: setting["endpoint"].path, "must contain URLs such as https://host:5000")
       }
-      return url
+      for url in found {
+        let isHub = url.authority == ImageReference.dockerHub
+        let actual = isHub ? URL(web: "\(url.scheme)://\(dockerHubHost)\(url.path)") ?? url : url
+        if !mirror.urls.contains(actual) { mirror.urls.append(actual) }
+      }
     }
-  }
-
-  private static func server(_ setting: Setting) throws(SettingError) -> Server {
-    let (auth, tls) = (setting["auth"], setting["tls"])
-    try setting.allow("auth", "tls")
-    try auth.allow("username", "password", "auth")
-    try tls.allow("ca_file", "cert_file", "key_file", "insecure_skip_verify")
-    let server = try Server(
-      credential: auth.ifPresent?.read(
-        "username and password as strings, or auth", RegistryCredential.init),
-      trustedFile: tls["ca_file"].ifPresent?.string(),
-      certificateFile: tls["cert_file"].ifPresent?.string(),
-      keyFile: tls["key_file"].ifPresent?.string(),
-      skipsVerification: tls["insecure_skip_verify"].ifPresent?.bool() ?? false)
-    guard (server.certificateFile == nil) == (server.keyFile == nil) else {
-      throw SettingError(path: tls.path, "must set both cert_file and key_file, or neither")
+    for expression in try setting["rewrite"].keys() {
+      let template = try setting["rewrite"][expression].string()
+      do throws(PatternError) {
+        mirror.rewrites.append((try CapturingPattern(expression), template))
+      } catch {
+        throw SettingError(path: setting["rewrite"].path, "has an invalid key: \(error)")
+      }
     }
-    return server
+    return mirror
   }
-}
 
-private typealias Setting = JSONReader<SettingError>
-
-private struct SettingError: JSONReaderError, CustomStringConvertible {
-  let description: String
-
-  init(path: String, _ reason: String) {
-    description = "\(path.isEmpty ? "the file" : path) \(reason)"
+  private static func readCredential(_ auth: Setting) throws(SettingError) -> RegistryCredential? {
+    try auth.allow("username", "password", "auth", "identity_token", "identitytoken", "token")
+    // Templates often leave all fields empty.
+    if auth.names.allSatisfy({ !auth[$0].isPresent || auth[$0].value == "" }) { return nil }
+    return try auth.read(
+      "username and password as strings, or auth, identity_token or token", RegistryCredential.init)
   }
-  init(path: String, expected: String) { self.init(path: path, "must be \(expected)") }
-}
 
-extension Setting {
-  fileprivate func allow(_ known: String...) throws(Failure) {
-    guard let key = try keys().first(where: { !known.contains($0) }) else { return }
-    let choices = known.joined(separator: ", ")
-    throw SettingError(path: self[key].path, "is not supported; supported keys: \(choices)")
+  private static func readTLS(_ setting: Setting) throws(SettingError) -> TLS? {
+    try setting.allow("ca_file", "cert_file", "key_file", "insecure_skip_verify")
+    guard setting.isPresent else { return nil }
+    func file(_ name: String) throws(SettingError) -> String? {
+      try setting[name].value == "" ? nil : setting[name].ifPresent?.string()
+    }
+    let tls = try TLS(
+      trustedFile: file("ca_file"), certificateFile: file("cert_file"), keyFile: file("key_file"),
+      skipsVerification: setting["insecure_skip_verify"].ifPresent?.bool() ?? false)
+    guard (tls.certificateFile == nil) == (tls.keyFile == nil) else {
+      throw SettingError(path: setting.path, "must set both cert_file and key_file, or neither")
+    }
+    return tls
   }
 }

@@ -20,6 +20,7 @@ public struct AgentConfiguration: Sendable {
   public var imageFolder: String
   /// Mirrors and credentials of registries, in the form of k3s. The file need not exist.
   public var registriesFile: String
+  public var credentialProviders: CredentialProviders?
   /// The file of the network namespace from which images are pulled; nil for the agent's own.
   public var pullNetwork: String?
   /// The manifests of static pods lie here. The folder need not exist.

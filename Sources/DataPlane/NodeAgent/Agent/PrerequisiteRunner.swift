@@ -45,6 +45,9 @@ final class PrerequisiteRunner {
       cluster: configuration.apiServers?.settings.tls?.settings,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
     apiServer = APIServerClient(configuration, loop: loop, logger: logger)
+    if let providers = configuration.credentialProviders {
+      images.credentials = { providers.credentials(for: $0, logger: logger.named("images")) }
+    }
     repairs = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
       self?.repairNetwork(logger)
     }

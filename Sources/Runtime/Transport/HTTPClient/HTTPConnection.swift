@@ -19,6 +19,8 @@ public final class HTTPConnection {
   private var channel: Channel?
   private var timer: LoopTimer?
   private var isPaused = false
+  /// Whether the last request was a CONNECT.
+  private var requestsTunnel = false
   /// The owner of the channel after the server has switched protocols.
   private var successor: (any ChannelDelegate)?
 
@@ -89,6 +91,9 @@ public final class HTTPConnection {
     delegate.opened(channel)
   }
 
+  /// Starts TLS after a successful CONNECT. The next request reports a failed handshake.
+  func startTLS(_ session: TLSSession) { channel?.startTLS(session) }
+
   /// Closes the connection without a further event.
   public func cancel() {
     loop.preconditionOnLoop()
@@ -105,7 +110,8 @@ public final class HTTPConnection {
   ) {
     self.handler = handler
     hasReceivedBytes = false
-    parser.nextResponseHasNoBody = request.method == "HEAD"
+    requestsTunnel = request.method == "CONNECT"
+    parser.nextResponseHasNoBody = request.method == "HEAD" || requestsTunnel
     var fields = request.withDefaultHost(server.endpoint.description).fields
     if !keepsAlive, fields["connection"] == nil { fields.append("connection", "close") }
     // Methods that define a body state its length even if it is empty (RFC 9110 §8.6).
@@ -127,7 +133,9 @@ public final class HTTPConnection {
         handler?(.head(head.status, head.fields))
       case .body(let bytes): handler?(.body(bytes))
       case .end:
-        finish(.end, staysOpen: keepsAlive && head?.keepAlive == true && index == events.count - 1)
+        // A tunnel stays open even if the proxy responds with HTTP/1.0.
+        let isPersistent = head?.keepAlive == true || requestsTunnel
+        finish(.end, staysOpen: keepsAlive && isPersistent && index == events.count - 1)
       case .failed(.truncated): finish(.failed(.cutShort(.peer)))
       case .failed(let error): finish(.failed(.broken(error)))
       case .request: preconditionFailure("a client's parser reads responses")

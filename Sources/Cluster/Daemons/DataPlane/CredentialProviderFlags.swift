@@ -1,0 +1,33 @@
+import Base
+import CommandKit
+public import NodeAgent
+
+extension AgentFlags {
+  private static let providerConfig = "image-credential-provider-config"
+  private static let providerDirectory = "image-credential-provider-bin-dir"
+
+  static func declareCredentialProviders(in flags: inout FlagSet) {
+    flags.declare(
+      providerConfig, .text,
+      help: "absolute path of a CredentialProviderConfig file, or of a directory of such files")
+    flags.declare(
+      providerDirectory, .text,
+      help: "absolute path of the directory that contains the credential provider executables")
+  }
+
+  /// Loads the kubelet credential providers. Returns nil if none are configured.
+  public func credentialProviders() throws -> CredentialProviders? {
+    let paths = [Self.providerConfig, Self.providerDirectory].map { values.text($0) }
+    if paths.allSatisfy(\.isEmpty) { return nil }
+    guard paths.allSatisfy({ $0.hasPrefix(bytes: "/") }) else {
+      throw BadFlag(
+        "--\(Self.providerConfig) and --\(Self.providerDirectory) must both be set to absolute "
+          + "paths")
+    }
+    do {
+      return try CredentialProviders(configuration: paths[0], binDirectory: paths[1])
+    } catch {
+      throw BadFlag("--\(Self.providerConfig): \(error)")
+    }
+  }
+}

@@ -1,0 +1,132 @@
+import Base
+import Crypto
+import HTTP
+import ImageStoreCore
+import Transport
+
+/// The connections of one pull from one endpoint, direct or through a proxy. Several threads may
+/// send requests at once, and each request reuses an idle connection if there is one.
+final class RegistryConnections: Sendable {
+  private let endpoint: RegistryEndpoint
+  private let settings: RegistrySettings
+  private let idle = Guarded<[(origin: String, connection: BlockingHTTPConnection)]>([])
+  /// Loading the system's CA certificates takes longer than fetching a small layer.
+  private let contexts = Guarded<[RegistrySettings.TLS: TLSContext]>([:])
+
+  /// A response whose body can be read from `connection`.
+  struct Response {
+    let status: StatusCode
+    let fields: HeaderFields
+    let connection: BlockingHTTPConnection
+  }
+
+  /// The proxy did not forward the request.
+  struct ProxyRefusal: Error {
+    let status: StatusCode
+  }
+
+  /// Redirects can name any number of hosts.
+  private static let idleCountMax = 16
+
+  init(to endpoint: RegistryEndpoint, settings: RegistrySettings) {
+    self.endpoint = endpoint
+    self.settings = settings
+  }
+
+  /// Sends a request and passes the response to `read`. The connection is reused if `read`
+  /// consumes the whole body.
+  func send<Value>(
+    _ request: RegistryFetch.Request, through proxy: ProxySettings.Proxy?,
+    read: (Response) throws -> Value
+  ) throws -> Value {
+    let url = request.url
+    let origin = "\(url.scheme)://\(url.authority)"
+    // A proxy forwards plain HTTP itself, and needs the absolute URL (RFC 9112 §3.2.2).
+    let forwarder = url.scheme == "http" ? proxy : nil
+    let message = Self.message(
+      request.method, (forwarder == nil ? "" : origin) + url.target, host: url.authority,
+      fields: request.fields, body: request.body, proxy: forwarder)
+    let response =
+      try sendOverIdleConnection(message, to: origin)
+      ?? Self.send(message, over: connect(to: url, through: proxy))
+    if forwarder != nil, response.status.rawValue == 407 {
+      throw ProxyRefusal(status: response.status)
+    }
+    let value = try read(response)
+    let connection = response.connection
+    if connection.isReusable() {
+      idle.with { $0 = $0.suffix(Self.idleCountMax - 1) + [(origin, connection)] }
+    }
+    return value
+  }
+
+  /// Returns nil if there is no idle connection, or if the server has closed it.
+  private func sendOverIdleConnection(
+    _ message: HTTPClient.Request, to origin: String
+  ) throws(HTTPClientError) -> Response? {
+    let connection = idle.with { idle -> BlockingHTTPConnection? in
+      guard let index = idle.lastIndex(where: { $0.origin == origin }) else { return nil }
+      return idle.remove(at: index).connection
+    }
+    guard let connection, connection.isReusable() else { return nil }
+    do {
+      return try Self.send(message, over: connection)
+    } catch {
+      guard case .cutShort = error else { throw error }
+      return nil
+    }
+  }
+
+  private func connect(
+    to url: URL, through proxy: ProxySettings.Proxy?
+  ) throws -> BlockingHTTPConnection {
+    let (tls, timeout) = (try context(for: url), settings.stallTimeout)
+    guard let proxy else { return try BlockingHTTPConnection(to: url, tls: tls, timeout: timeout) }
+    let connection = try BlockingHTTPConnection(to: proxy.url, tls: nil, timeout: timeout)
+    guard let tls else { return connection }
+    let target = Endpoint(host: url.host, port: url.effectivePort ?? 443).description
+    let fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
+    let status = try connection.send(
+      Self.message("CONNECT", target, host: target, fields: fields, proxy: proxy)
+    ).status
+    guard (200..<300).contains(status.rawValue) else { throw ProxyRefusal(status: status) }
+    try connection.startTLS(tls, serverName: url.host)
+    return connection
+  }
+
+  private static func message(
+    _ method: Bytes, _ target: String, host: String, fields: HeaderFields, body: Bytes = Bytes(),
+    proxy: ProxySettings.Proxy?
+  ) -> HTTPClient.Request {
+    var all: HeaderFields = ["host": Bytes(host)]
+    for field in fields { all.append(field) }
+    if let value = proxy?.authorization { all.append("proxy-authorization", Bytes(value)) }
+    return HTTPClient.Request(method, target, fields: all, body: body)
+  }
+
+  private static func send(
+    _ message: HTTPClient.Request, over connection: BlockingHTTPConnection
+  ) throws(HTTPClientError) -> Response {
+    let (status, fields) = try connection.send(message)
+    return Response(status: status, fields: fields, connection: connection)
+  }
+
+  private func context(for url: URL) throws(ImageError) -> TLSContext? {
+    guard url.scheme == "https" else { return nil }
+    let server = settings.tls(for: url, from: endpoint)
+    if let known = contexts.with({ $0[server] }) { return known }
+    var tls = TLSSettings.client(trustedFile: server.trustedFile, protocols: ["http/1.1"])
+    tls.includesSystemRoots = server.includesSystemRoots
+    if server.skipsVerification { tls.verification = .none }
+    if let certificate = server.certificateFile, let key = server.keyFile {
+      tls.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+    }
+    do throws(CryptoError) {
+      let context = try TLSContext(tls)
+      contexts.with { $0[server] = context }
+      return context
+    } catch {
+      throw .connection(subject: "TLS for \(url.authority)", reason: error.description)
+    }
+  }
+}
