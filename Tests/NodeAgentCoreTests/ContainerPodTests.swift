@@ -72,7 +72,6 @@ import Testing
   @Test(arguments: [
     (#""resourceClaims":[{"name":"gpu"}],"#, "", "spec.resourceClaims"),
     (#""runtimeClassName":"gvisor","#, "", "spec.runtimeClassName"),
-    (#""os":{"name":"windows"},"#, "", "spec.os.name"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
   func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {

@@ -115,6 +115,14 @@ class Life(lab.Case):
         self.assertEqual(self.wait("large", lab.phase("Failed"))["status"]["reason"], "OutOfcpu")
         self.assertFalse(os.path.exists(f"{self.pod_folder('large')}/logs"))
 
+    def test_a_pod_for_another_operating_system_is_rejected(self):
+        self.create(lab.pod("windows", nodeName="n1", os={"name": "windows"}))
+        self.assertEqual(self.wait("windows", lab.phase("Failed"))["status"]["reason"], "PodOSNotSupported")
+
+    def test_a_running_container_without_resources_reports_an_empty_object(self):
+        self.create(lab.pod("unlimited", os={"name": "linux"}))
+        self.assertEqual(lab.status(self.wait("unlimited"))["resources"], {})
+
     def test_the_image_none_and_the_class_process_run_on_the_host(self):
         script = "readlink /proc/self/ns/mnt"
         self.create(lab.pod("bare", script, image="none", restartPolicy="Never"),

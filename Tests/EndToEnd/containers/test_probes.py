@@ -15,6 +15,7 @@ echo "$PEM" > /tmp/pem
 printf 'user root; daemon off; master_process off; events {} http { access_log /dev/stdout;
   server { listen 80; listen 443 ssl; ssl_certificate /tmp/pem; ssl_certificate_key /tmp/pem;
     location /moved { return 302 healthz; }
+    location /elsewhere { return 302 http://other.test/; }
     location /secret { if ($http_x_word != please) { return 403; } return 200; }
     location / { if (-f /tmp/ok) { return 200; } return 500; } }
   server { listen 9000 http2; default_type application/grpc; add_trailer grpc-status 0;
@@ -244,3 +245,12 @@ class Commands(Probed):
     def test_a_failing_post_start_hook_restarts(self):
         self.expect_event("bad-hook", "FailedPostStartHook", "no luck")
         self.wait("bad-hook", restarts)
+
+
+class Redirects(Probed):
+    def test_a_redirect_to_another_host_succeeds_with_a_warning(self):
+        elsewhere = probe({"httpGet": {"path": "/elsewhere", "port": 80}})
+        self.create(self.server("away", readinessProbe=elsewhere))
+        self.expect_event("away", "ProbeWarning",
+                          "Readiness probe warning: Probe terminated redirects, Response body: <html>")
+        self.wait("away")

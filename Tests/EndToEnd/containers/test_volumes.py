@@ -119,14 +119,16 @@ class Storage(Case):
     def test_a_subpath_follows_links_only_within_its_volume(self):
         volume = self.host / "volume"
         (volume / "real").mkdir(parents=True)
-        for name, target in {"inside": "real", "above": "..", "absolute": self.host}.items():
+        for name, target in {"inside": "real", "above": "..", "absolute": self.host,
+                             "absolute-inside": volume / "real"}.items():
             (volume / name).symlink_to(target)
             self.create(pod(name, "echo kept | tee /v/file", {"v": host(volume)},
                             [mount("v", subPath=f"{name}/new")]))
         for name in ("above", "absolute"):
             self.wait_held(name, "a symbolic link points outside the volume")
-        self.assert_prints("inside", "kept")
-        self.remove("inside")
+        for name in ("inside", "absolute-inside"):
+            self.assert_prints(name, "kept")
+            self.remove(name)
         self.assertEqual(os.listdir(self.host), ["volume"])
         self.assertEqual((volume / "real/new/file").read_text(), "kept\n")
 
@@ -203,6 +205,11 @@ class Storage(Case):
     def test_another_kind_is_refused_by_name(self):
         self.create(pod("driver", "true", {"v": {"csi": {"driver": "disks.example"}}}))
         self.wait_held("driver", "spec.volumes[0].csi")
+
+    def test_a_volume_that_no_container_mounts_is_ignored(self):
+        volumes = {"v": {"emptyDir": {}}, "unused": {"nfs": {"server": "nfs.test", "path": "/"}}}
+        self.create(pod("unused", "echo started", volumes, [mount("v")]))
+        self.assert_prints("unused", "started")
 
     def test_using_more_than_a_limit_evicts(self):
         for name, text in {"volume": 'Usage of EmptyDir volume "v" exceeds the limit "1Mi"',

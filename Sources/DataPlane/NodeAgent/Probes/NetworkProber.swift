@@ -90,10 +90,14 @@ final class NetworkProber {
           }
           return request(next, get, for: call, redirects: redirects + 1, since: start)
         }
+        if !isHook, (300..<400).contains(code) {
+          let body = response.body[0..<min(response.body.count, CommandResult.outputBytesMax)]
+          return answer(call, .warning("Probe terminated redirects, Response body: \(body.text)"))
+        }
         // A hook has been delivered, whatever the answer.
         answer(
           call,
-          isHook || (200..<400).contains(code)
+          isHook || (200..<300).contains(code)
             ? .succeeded : .failed("HTTP probe failed with statuscode: \(code)"))
       }
     }

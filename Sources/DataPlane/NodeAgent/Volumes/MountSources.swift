@@ -95,6 +95,9 @@ struct MountSources {
       walked += "/" + part
       do throws(Errno) {
         found = try Files.locate(walked, in: root, .beneath)
+      } catch .crossesDevices {
+        walked = try resolve(walked, in: root)
+        found = try Files.locate(walked, in: root, .beneath)
       } catch .notFound {
         // Another pod with this volume may be faster.
         try unless(.exists) { () throws(Errno) in
@@ -106,5 +109,26 @@ struct MountSources {
       }
     }
     return found
+  }
+
+  /// Resolves a path with absolute links as the host would, and returns it relative to the volume.
+  /// The caller must look the result up beneath the volume, because links can change at any time.
+  private static func resolve(_ path: String, in volume: borrowing FileDescriptor) throws(Errno)
+    -> String
+  {
+    let base = try Files.linkTarget(volume.procPath)
+    let host = try Files.open("/", [.read, .folder])
+    let target: String
+    do throws(Errno) {
+      let file = try Files.locate("\(base)/\(path)", in: host, .asRoot)
+      target = try Files.linkTarget(file.procPath)
+      try file.close()
+    } catch {
+      throw .crossesDevices
+    }
+    guard let inner = (target + "/").removingPrefix(base == "/" ? base : base + "/") else {
+      throw .crossesDevices
+    }
+    return (["."] + VolumePath.parts(inner)).joined(separator: "/")
   }
 }

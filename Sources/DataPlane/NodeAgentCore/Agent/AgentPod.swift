@@ -61,6 +61,9 @@ struct AgentPod: Sendable {
   /// Whether the node has a readable copy of the desired pod.
   var hasSpec: Bool { desired != nil && desired != .unknown }
 
+  /// Whether `spec.os` allows the pod to run on Linux.
+  var runsOnLinux: Bool { (outline.operatingSystem ?? "linux") == "linux" }
+
   /// What was last asked for, kept or not.
   var newest: DesiredPodFile? { unkept ?? desired }
 

@@ -27,7 +27,12 @@ struct PodAdmission {
   }
 
   func failure(of pod: AgentPod) -> PodFailure? {
-    failure(of: pod.demands, nodeLabels: pod.nodeLabels)
+    guard pod.runsOnLinux else {
+      return PodFailure(
+        reason: "PodOSNotSupported",
+        message: "Failed to admit pod as the OS field doesn't match node OS")
+    }
+    return failure(of: pod.demands, nodeLabels: pod.nodeLabels)
   }
 
   /// `nodeLabels`: nil where they are not known.

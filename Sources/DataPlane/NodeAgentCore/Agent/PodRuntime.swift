@@ -46,6 +46,8 @@ public enum CallOutcome: Hashable, Sendable {
   /// What `ContainerAction.look` found.
   case seen(ProcessSight)
   case succeeded
+  /// The probe counts as successful, but did not check the container.
+  case warning(String)
   /// Why, in one line.
   case failed(String)
   /// The command could not be started, which says nothing about the container's health.

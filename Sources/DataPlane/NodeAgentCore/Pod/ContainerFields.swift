@@ -15,9 +15,6 @@ enum ContainerFields {
 
   static func check(pod spec: PodReader) throws(PodError) {
     try check(spec, known: ofPod)
-    if let system = spec.value["os"]?["name"]?.string, system != "linux" {
-      throw .notHonoured(fields: ["spec.os.name"])
-    }
   }
 
   static func check(container: PodReader) throws(PodError) {

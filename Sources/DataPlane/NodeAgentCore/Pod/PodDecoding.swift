@@ -139,6 +139,8 @@ struct PodOutline: Equatable, Sendable {
   var name = ""
   var namespace = ""
   var isDeleted = false
+  /// `spec.os.name`.
+  var operatingSystem: String?
   var containers: [Container] = []
 
   struct Container: Equatable, Sendable {
@@ -153,6 +155,7 @@ struct PodOutline: Equatable, Sendable {
     name = metadata?["name"]?.string ?? ""
     namespace = metadata?["namespace"]?.string ?? ""
     isDeleted = metadata?["deletionTimestamp"]?.string != nil
+    operatingSystem = value["spec"]?["os"]?["name"]?.string
     containers = (value["spec"]?["containers"]?.array ?? []).compactMap { container in
       container["name"]?.string.map {
         Container(name: $0, image: container["image"]?.string ?? "")

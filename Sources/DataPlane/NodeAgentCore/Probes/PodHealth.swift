@@ -134,8 +134,10 @@ struct PodHealth: Sendable {
     }
     let isStarting = call.purpose == .readiness && containers[name]?.hasReadinessVerdict == false
     let result: String
+    var probeReason = "Unhealthy"
     switch outcome {
     case .seen, .succeeded: return nil
+    case .warning(let cause): (result, probeReason) = ("warning: \(cause)", "ProbeWarning")
     case .failed where isStarting: return nil
     case .failed(let cause): result = "failed: \(cause)"
     case .errored(let cause): result = "errored: \(cause)"
@@ -143,9 +145,9 @@ struct PodHealth: Sendable {
     let words: (reason: String, subject: String)
     switch call.purpose {
     case .look: return nil
-    case .readiness: words = ("Unhealthy", "Readiness probe")
-    case .startup: words = ("Unhealthy", "Startup probe")
-    case .liveness: words = ("Unhealthy", "Liveness probe")
+    case .readiness: words = (probeReason, "Readiness probe")
+    case .startup: words = (probeReason, "Startup probe")
+    case .liveness: words = (probeReason, "Liveness probe")
     case .postStart: words = ("FailedPostStartHook", "PostStartHook")
     case .preStop: words = ("FailedPreStopHook", "PreStopHook")
     }

@@ -47,7 +47,8 @@ struct ProbeState: Equatable, Sendable {
       due = now + period
       return
     }
-    let isSuccess = outcome == .succeeded
+    var isSuccess = outcome == .succeeded
+    if case .warning = outcome { isSuccess = true }
     due = now + (isEager && !isSuccess && verdict != true ? min(period, Self.eagerPeriod) : period)
     run = isSuccess == last ? run + 1 : 1
     last = isSuccess

@@ -89,7 +89,7 @@ extension PodStatus.ContainerStatus {
         imagePaths.map { ["name": "image", "mountPath": .string($0)] })
     }
     object["allocatedResources"] = allocated?.resourceList
-    if let resources, resources != ContainerResources() {
+    if let resources {
       var lists = JSONObject()
       lists["limits"] = resources.limits.resourceList
       lists["requests"] = resources.requests.resourceList

@@ -6,6 +6,8 @@ import Objects
 /// container sees them. As under the kubelet, a volume that no container mounts is not made.
 struct PodVolumes: Equatable, Sendable {
   private let volumes: [Volume]
+  /// The errors of volumes that only ephemeral containers mount. They must not stop the pod.
+  private let unusable: [String: PodError]
   private let group: UInt32?
   private let signals: [ChangeSignal]
   /// The ConfigMaps and Secrets that `contents` needs, each once.
@@ -65,14 +67,25 @@ struct PodVolumes: Equatable, Sendable {
   /// Reads a desired value.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")
-    let all = try spec["volumes"].list(atMost: Self.countMax).map { reader throws(PodError) in
-      try Volume(reader, of: pod, name: name)
-    }
-    guard Set(all.map(\.name)).count == all.count else {
+    let readers = try spec["volumes"].list(atMost: Self.countMax)
+    let names = try readers.map { reader throws(PodError) in try reader["name"].requiredText() }
+    guard Set(names).count == names.count else {
       throw .invalid(field: "spec.volumes", expected: "unique volume names")
     }
-    let mounted = Self.mountedNames(spec.value)
-    volumes = all.filter { mounted.contains($0.name) }
+    let required = Self.mountedNames(spec.value, in: ["initContainers", "containers"])
+    let mounted = required.union(Self.mountedNames(spec.value, in: ["ephemeralContainers"]))
+    var volumes: [Volume] = []
+    var unusable: [String: PodError] = [:]
+    for (reader, volume) in zip(readers, names) where mounted.contains(volume) {
+      do throws(PodError) {
+        volumes.append(try Volume(reader, of: pod, name: name))
+      } catch {
+        if required.contains(volume) { throw error }
+        unusable[volume] = error
+      }
+    }
+    self.volumes = volumes
+    self.unusable = unusable
     group = try spec["securityContext"]["fsGroup"].count().map { UInt32($0) }
     signals = ChangeSignal.all(
       of: pod, followed: Set(volumes.filter(\.isConfiguration).map(\.name)))
@@ -91,8 +104,7 @@ struct PodVolumes: Equatable, Sendable {
     }
   }
 
-  private static func mountedNames(_ spec: JSONValue) -> Set<String> {
-    let lists = ["initContainers", "containers", "ephemeralContainers"]
+  private static func mountedNames(_ spec: JSONValue, in lists: [String]) -> Set<String> {
     let containers = lists.flatMap { spec[$0]?.array ?? [] }
     let mounts = containers.flatMap { $0["volumeMounts"]?.array ?? [] }
     return Set(mounts.compactMap { $0["name"]?.string })
@@ -163,7 +175,7 @@ struct PodVolumes: Equatable, Sendable {
       var mount = try VolumeMount(reader, environment: environment)
       try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
       guard let volume = volumes.first(where: { $0.name == mount.volume }) else {
-        throw reader["name"].expected("the name of a volume in the pod")
+        throw unusable[mount.volume] ?? reader["name"].expected("the name of a volume in the pod")
       }
       if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
       return mount
