@@ -25,8 +25,6 @@ final class Supervise {
 
   private static let backoff = RestartBackoff(
     base: .milliseconds(250), longest: .seconds(30), resetAfter: .seconds(30))
-  /// A log longer than this is put aside when its process starts.
-  private static let logBytesMax: UInt64 = 10 << 20
   private static let repairInterval = Duration.seconds(10)
 
   /// One process of the table.
@@ -111,7 +109,9 @@ final class Supervise {
     }
     try readTable()
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
+    let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
     loop.run { isStopping }
+    rotations.cancel()
     repairs.cancel()
   }
 
@@ -127,6 +127,16 @@ final class Supervise {
     } catch {
       logger.warn(
         "failed to check or restore the nftables rules of the node network", ["error": "\(error)"])
+    }
+  }
+
+  private func rotateLogs() {
+    for name in ["supervise"] + processes.keys.sorted() {
+      do throws(Errno) {
+        try ComponentLogs.rotateInPlace(folder.log(of: name))
+      } catch {
+        logger.warn("failed to rotate a log", ["path": folder.log(of: name), "error": error])
+      }
     }
   }
 
@@ -310,7 +320,7 @@ final class Supervise {
 
   private func openLog(_ name: String) throws(Errno) -> FileDescriptor {
     let path = folder.log(of: name)
-    if Files.exists(path), try Files.status(path).size > Self.logBytesMax {
+    if Files.exists(path), try Files.status(path).size > ComponentLogs.bytesMax {
       try Files.rename(path, to: path + ".1")
     }
     return try Files.open(path, [.write, .create, .append], mode: 0o600)
