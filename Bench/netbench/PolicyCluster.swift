@@ -21,6 +21,10 @@ struct PolicyCluster {
     func keelson(_ words: String...) throws {
       try runToEnd(node.plan.keelson, words + ["--dir", folder], log: node.folder + "/up.log")
     }
+    // The node must not write to the host's /var/log and /var/lib/kubelet.
+    for hidden in ["/var/log", "/var/lib"] where !folder.hasPrefix(hidden + "/") {
+      try runToEnd("/bin/mount", ["-t", "tmpfs", "private", hidden], log: node.folder + "/up.log")
+    }
     let outcome = Result {
       try keelson("up", "--runtime", "containers", "--members", "1", "--nodes", "1")
       try keelson("image", "build", image, "--from-host", "busybox")

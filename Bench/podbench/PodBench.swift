@@ -51,6 +51,9 @@ enum PodBench {
     try ServerGroup.checkProgram(plan.keelson)
     let script = """
       trap : INT TERM
+      for hidden in /var/log /var/lib; do
+        case "$\(folderVariable)" in $hidden/*) ;; *) mount -t tmpfs private $hidden || exit ;; esac
+      done
       \(try Tool.ip.path()) link set lo up && "$@"
       status=$?
       "$0" down --purge --dir "$\(folderVariable)" > /dev/null && exit $status

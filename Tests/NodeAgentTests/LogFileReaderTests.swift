@@ -69,6 +69,18 @@ import Testing
     try Files.removeTree(folder)
   }
 
+  @Test func `a slow reader skips no file after several rotations`() throws {
+    try append("1\n", to: path)
+    let reader = try LogFileReader(path: path, tailLines: nil)
+    for number in 2...4 {
+      try Files.rename(path, to: path + ".20240102-03040\(number)")
+      try append("\(number)\n", to: path)
+    }
+    #expect(try all(reader) == "1\n2\n3\n4\n")
+    #expect(try all(LogFileReader(path: path, tailLines: 3)) == "2\n3\n4\n")
+    try Files.removeTree(folder)
+  }
+
   @Test func `no lines of a log that is not there`() throws {
     #expect(try all(LogFileReader(path: path, tailLines: 3)) == "")
     try Files.removeTree(folder)

@@ -403,6 +403,8 @@ def main(arguments, folder=supplies.HERE, make_cluster=Cluster):
         need(program, package)
     KUBECTLS.update({version: supplies.kubectl(version) for version in supplies.KUBECTL_WHEELS})
     IMAGES = supplies.images()
+    # Tests cannot download anything.
+    supplies.rsyslog()
     with tempfile.TemporaryDirectory(prefix="keelson-lab-") as SCRATCH:
         # A pod in a user namespace of its own has to reach its root file system.
         os.chmod(SCRATCH, 0o755)

@@ -38,6 +38,17 @@ def images():
     return cached(f"images-{version}", lambda folder: subprocess.run([script, folder], check=True))
 
 
+def rsyslog():
+    """Returns a directory with Debian's rsyslog. Installing the package would start a service."""
+    def unpack(directory):
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "rsyslog",
+                        "libestr0", "libfastjson4"], cwd=directory, check=True)
+        for package in glob.glob(f"{directory}/*.deb"):
+            subprocess.run(["dpkg", "-x", package, directory], check=True)
+
+    return cached("rsyslog", unpack)
+
+
 def kubectl(version):
     """Returns the path of a stock kubectl."""
     requirement = KUBECTL_WHEELS[version]

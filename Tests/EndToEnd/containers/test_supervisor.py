@@ -1,6 +1,7 @@
 """How containers end, which processes they see, and how their streams flow."""
 
 import glob
+import glob
 import os
 import threading
 
@@ -137,8 +138,8 @@ class Running(lab.Case):
     def test_the_log_rotates_and_waits_for_no_attached_client(self):
         session = self.session("loud", stdin=True)
         session.send((INPUT, b"go\n"))
-        folder = self.pod_folder("loud")
-        lab.until(lambda: os.path.exists(f"{folder}/logs/main/1.log.1"), "a second file")
+        uid = self.get("loud")["metadata"]["uid"]
+        lab.until(lambda: glob.glob(f"/var/log/pods/*_{uid}/main/0.log.*"), "a second file")
         self.assertIn("behind", session.receive())
         self.wait("loud", lab.phase("Succeeded"))
         self.assertEqual(self.logs("loud", tailLines=1), "done\n")

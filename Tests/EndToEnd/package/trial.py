@@ -27,7 +27,7 @@ import second_kernel
 BUILD = runpy.run_path(str(bootstrap.PACKAGE / "build"))
 MANUAL = HERE.parents[2] / "Sources/Programs/Manual/Pages"
 # dpkg keeps its own books there.
-UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache")
+UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache", "var/lib/kubelet")
 ROOT = None  # The folder of debootstrap, which is not to be changed.
 
 

@@ -198,6 +198,7 @@ struct ClusterOptions {
     _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
     _ = try agent.credentialProviders()
     _ = try agent.values.isOn("host-processes")
+    _ = try (agent.podLogsDirectory(), agent.logRotation())
     _ = try agent.values.tlsPolicy()
     return flags
   }

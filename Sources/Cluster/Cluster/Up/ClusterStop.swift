@@ -112,6 +112,13 @@ struct ClusterStop {
     let isPrepared =
       try Mounts.isMountPoint(folder.path) || Files.status(given, followLinks: false).kind == .link
     let kept = Set(plan.sharesFolder ? try folder.foreignPaths() : [])
+    for node in plan.nodes {
+      do throws(HostFailure) {
+        try NodeDirectory(folder.node(node)).removeContainerLogs()
+      } catch {
+        complain("Warning: \(error.message)")
+      }
+    }
     // `cluster.json` goes last, so that a purge which was cut short can be repeated.
     let paths = try Files.list(folder.path).map { "\(folder.path)/\($0)" }
       .filter { $0 != folder.clusterFile && !kept.contains($0) }

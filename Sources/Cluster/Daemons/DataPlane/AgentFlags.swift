@@ -69,6 +69,7 @@ public struct AgentFlags {
     declareAPIServers(in: &flags)
     declareContainers(in: &flags)
     declareCredentialProviders(in: &flags)
+    declareContainerLogs(in: &flags)
     declareNetwork(in: &flags)
     return flags
   }
@@ -174,6 +175,8 @@ public struct AgentFlags {
     configuration.manifestFolder =
       try path("pod-manifest-path") ?? configuration.folder + "/manifests"
     configuration.credentialProviders = try credentialProviders()
+    configuration.podLogsDirectory = try podLogsDirectory()
+    configuration.logRotation = try logRotation()
     configuration.pullNetwork = try path("pull-network")
     configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try network()

@@ -25,6 +25,10 @@ public struct AgentConfiguration: Sendable {
   public var pullNetwork: String?
   /// The manifests of static pods lie here. The folder need not exist.
   public var manifestFolder: String?
+  /// The directory for container logs. Nil selects the default, and an empty path selects the pod
+  /// directories.
+  public var podLogsDirectory: String?
+  public var logRotation = LogRotation()
   public var network = NetworkSettings()
   public var eviction = EvictionSettings()
   /// Without them pods get no tokens, and no Events are written.

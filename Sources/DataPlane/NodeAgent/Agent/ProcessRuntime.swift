@@ -18,6 +18,7 @@ final class ProcessRuntime {
   private let supervisors: SupervisorProcesses
   private let reserve: DiskReserve
   private let archive: PodArchive
+  private let logs: NodeLogs
   private var watch: DirectoryWatchSource?
   private var pods: [String: Place] = [:]
   private var podsByToken: [DirectoryWatchSource.Token: String] = [:]
@@ -43,7 +44,11 @@ final class ProcessRuntime {
     self.logger = logger
     self.deliver = deliver
     reserve = DiskReserve(path: configuration.folder + "/reserve", logger: logger)
-    if configuration.runtime == .containers { reserve.hold() }
+    if configuration.runtime == .containers {
+      reserve.hold()
+      KubeletDirectory.create(logger: logger)
+    }
+    logs = NodeLogs(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
     watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
@@ -56,8 +61,9 @@ final class ProcessRuntime {
       [weak self] call, outcome in
       self?.deliver([.called(call, outcome)])
     }
-    exitCheck = loop.scheduleRepeating(every: Self.exitCheckInterval) { [supervisors] in
+    exitCheck = loop.scheduleRepeating(every: Self.exitCheckInterval) { [supervisors, logs] in
       deliver(supervisors.unrecordedExits())
+      logs.checkSpace()
     }
   }
 
@@ -91,6 +97,7 @@ final class ProcessRuntime {
       do throws(PodDirectoryError) {
         // A folder without it was made by an agent that ended before the pod was taken up.
         guard let desired = try folder.recoverDesired(logger: logger) else { continue }
+        logs.configure(folder, desired)
         kept.append(try add(folder, desired))
       } catch {
         logger.error(
@@ -182,6 +189,7 @@ final class ProcessRuntime {
     do throws(PodDirectoryError) {
       if pods[uid] == nil { try folder.make() }
       try reserve.backing { () throws(PodDirectoryError) in try folder.write(desired) }
+      logs.configure(folder, desired)
       let kept =
         pods[uid] == nil
         ? try add(folder, desired) : KeptPod(uid: uid, desired: desired)

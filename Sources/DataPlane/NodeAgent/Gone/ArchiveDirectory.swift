@@ -71,6 +71,11 @@ struct ArchiveDirectory: Sendable {
     }
   }
 
+  /// The directories of the deleted pods that have not been archived yet.
+  func waitingDirectories() throws(Errno) -> [PodDirectory] {
+    try waitingArrivals().map { folder(of: $0) }
+  }
+
   /// Writes the pod's file. Returns nil where the folder holds no pod that can be read.
   func condense(_ arrival: Arrival, history: PodHistory) throws -> File? {
     let folder = folder(of: arrival)

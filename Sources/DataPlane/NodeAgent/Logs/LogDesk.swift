@@ -149,9 +149,10 @@ final class LogDesk {
       let stream = try LogStream(
         LogStream.Source(uid: place.uid, container: container, attempt: attempt, path: path),
         options)
-      if options.follow, Files.exists(Files.folder(of: path)) {
+      let directory = Files.folder(of: PodLogs.resolve(path))
+      if options.follow, Files.exists(directory) {
         // Watch before the first read, so that no later write is missed.
-        stream.watch = try watch?.add(Files.folder(of: path), writes: true)
+        stream.watch = try watch?.add(directory, writes: true)
         if let token = stream.watch { watched[token, default: []].insert(id) }
       }
       streams[id] = stream

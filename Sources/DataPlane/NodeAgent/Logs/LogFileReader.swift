@@ -1,62 +1,60 @@
 import Base
 import Linux
 
-/// Reads the log of one attempt: from the full file that was put aside, if there is one, to the end
-/// of the present one, also across the moment at which that is put aside.
+/// Reads the log of one attempt, from its oldest rotated file to the end of its current file. It
+/// continues across rotations.
 final class LogFileReader {
+  /// The current file, which is not a link.
   private let path: String
   private var file: OpenLog?
-  /// Behind `file`, where that one was put aside.
-  private var next: OpenLog?
   private var offset: UInt64 = 0
 
   private final class OpenLog {
     let descriptor: FileDescriptor
     let inode: UInt64
 
+    /// Pods that mount `/var/log` can replace the file with a link or a FIFO.
     init(_ path: String) throws(Errno) {
-      descriptor = try Files.open(path, .read)
+      descriptor = try Files.open(path, [.read, .noFollow, .nonblocking])
       inode = try descriptor.status().inode
     }
   }
 
   private static let readBytes = 64 << 10
 
-  /// Stands at the beginning, or before the last `tailLines` lines. A log that is not there yet is
-  /// empty.
+  /// Starts at the beginning, or before the last `tailLines` lines. A missing log is empty.
   init(path: String, tailLines: Int?) throws(Errno) {
-    self.path = path
-    let present = try Self.open(path)
-    let aside = try Self.open(path + ".1")
-    file = aside ?? present
-    next = aside == nil ? nil : present
-    if let aside, let present, aside.inode == present.inode {
-      // It was put aside between the two.
-      next = nil
-    }
-    if let tailLines { try seek(before: tailLines) }
+    self.path = PodLogs.resolve(path)
+    if let tailLines { try seek(before: tailLines) } else { file = try nextFile() }
   }
 
   private static func open(_ path: String) throws(Errno) -> OpenLog? {
-    do throws(Errno) {
-      return try OpenLog(path)
-    } catch {
-      if error == .notFound { return nil }
-      throw error
+    try unless(.notFound) { () throws(Errno) in try OpenLog(path) }
+  }
+
+  /// Oldest first. Call it after opening the current file, so that a rotation skips no file.
+  private func rotatedFiles() throws(Errno) -> [(path: String, status: FileStatus)] {
+    var files: [(path: String, status: FileStatus)] = []
+    for path in try PodLogs.rotatedFiles(of: path) {
+      let status = try unless(.notFound) { () throws(Errno) in
+        try Files.status(path, followLinks: false)
+      }
+      if let status, status.kind == .file { files.append((path, status)) }
     }
+    return files
   }
 
   // MARK: - The last lines
 
   private func seek(before lines: Int) throws(Errno) {
     var missing = lines
-    if let last = next ?? file {
-      let start = try Self.start(of: &missing, in: last)
-      guard missing > 0, next != nil, let first = file else {
-        (file, next, offset) = (last, nil, start)
-        return
-      }
-      offset = try Self.start(of: &missing, in: first)
+    file = try Self.open(path)
+    let older = try rotatedFiles().prefix { $0.status.inode != file?.inode }
+    if let file { offset = try Self.start(of: &missing, in: file) }
+    for rotated in older.reversed() where missing > 0 || file == nil {
+      guard let log = try Self.open(rotated.path) else { return }
+      file = log
+      offset = try Self.start(of: &missing, in: log)
     }
   }
 
@@ -84,25 +82,33 @@ final class LogFileReader {
     return 0
   }
 
-  // MARK: - What comes next
+  // MARK: - Reading
 
-  /// Empty at the end, behind which more may be written.
+  /// Returns no bytes at the end of the log. A later call can return more.
   func read() throws(Errno) -> Bytes {
-    if file == nil { file = try Self.open(path) }
-    guard let current = file else { return Bytes() }
-    if let bytes = try take(current) { return bytes }
-    if next == nil {
-      guard let present = try Self.open(path), present.inode != current.inode else {
-        return Bytes()
-      }
-      next = present
-      // Written between the look and the moment at which it was put aside.
-      if let bytes = try take(current) { return bytes }
+    while true {
+      if let file, let bytes = try take(file) { return bytes }
+      guard let next = try nextFile() else { return Bytes() }
+      // The file may have grown between the last read and its rotation.
+      if let file, let bytes = try take(file) { return bytes }
+      (file, offset) = (next, 0)
     }
-    file = next
-    next = nil
-    offset = 0
-    return try read()
+  }
+
+  private func nextFile() throws(Errno) -> OpenLog? {
+    let current = try Self.open(path)
+    if let file, file.inode == current?.inode { return nil }
+    var newer = try rotatedFiles()
+    if let index = newer.lastIndex(where: { $0.status.inode == file?.inode }) {
+      newer.removeFirst(index + 1)
+    } else if let modified = try file?.descriptor.status().modifiedNanoseconds {
+      // The open file was deleted.
+      newer.removeAll { $0.status.modifiedNanoseconds <= modified }
+    }
+    for rotated in newer {
+      if let log = try Self.open(rotated.path) { return log }
+    }
+    return current
   }
 
   private func take(_ log: OpenLog) throws(Errno) -> Bytes? {

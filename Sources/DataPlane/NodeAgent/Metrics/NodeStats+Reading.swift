@@ -44,7 +44,7 @@ extension StatsSummary {
     var summary = StatsSummary(
       node: node, capacityBytes: Int64(clamping: space.totalBytes),
       availableBytes: Int64(clamping: space.availableBytes))
-    summary.pods = pods.map { ($0, DiskUse(of: ["\(podsFolder)/\($0.uid)"]).bytes) }
+    summary.pods = pods.map { ($0, DiskUse(ofPod: PodDirectory("\(podsFolder)/\($0.uid)")).bytes) }
     return summary
   }
 }

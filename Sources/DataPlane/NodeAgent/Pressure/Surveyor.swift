@@ -41,11 +41,14 @@ struct Surveyor: Sendable {
   private func diskUses(
     _ survey: Survey, _ amount: (DiskUse) -> Int64
   ) throws(Errno) -> [String: PodUse] {
-    for uid in survey.endedPods { try Files.removeTree("\(podsFolder)/\(uid)/logs") }
+    for uid in survey.endedPods {
+      // Eviction must work even if /var/log is read-only.
+      _ = Result { try PodLogs(PodDirectory("\(podsFolder)/\(uid)")).remove() }
+    }
     var uses: [String: PodUse] = [:]
     for (uid, containers) in survey.pods {
       let pod = PodDirectory("\(podsFolder)/\(uid)")
-      var use = PodUse(total: amount(DiskUse(of: [pod.path])))
+      var use = PodUse(total: amount(DiskUse(ofPod: pod)))
       for name in containers { use.containers[name] = amount(DiskUse(ofContainer: name, in: pod)) }
       uses[uid] = use
     }

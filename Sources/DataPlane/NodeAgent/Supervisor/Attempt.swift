@@ -95,11 +95,20 @@ final class Attempt {
   }
 
   func open(runtimeID: String) {
+    context.tolerating("link the log of container \(spec.name) in \(PodLogs.linksDirectory)") {
+      try streams.log.link(containerID: runtimeID.isEmpty ? processID : runtimeID)
+    }
     do throws(HostFailure) {
       try driver.open(runtimeID: runtimeID)
     } catch {
       report(.startFailed(name: spec.name, attempt: number, message: error.message))
     }
+  }
+
+  /// An ID for a host process. Log collectors expect 64 hexadecimal digits in the name of a link.
+  private var processID: String {
+    let words: [UInt64] = [0, 0, UInt64(clamping: process?.pid ?? 0), process?.startTicks ?? 0]
+    return words.map { Hex.digits($0) }.joined()
   }
 
   // MARK: - While it runs

@@ -26,7 +26,8 @@ public enum PodDirectoryError: Error, Equatable, Sendable, CustomStringConvertib
 ///     orders          what the supervisor is to do, by the agent
 ///     record          what it did, by the supervisor, which alone holds `lock`
 ///     streams         the supervisor's socket
-///     logs/<container>/<attempt>.log
+///     logging         the `PodLogSettings`, by the agent
+///     logs/<container>/<attempt>.log, usually a link (see `PodLogs`)
 ///
 /// Each file is replaced as a whole, so a crash leaves the old one or the new one. Until the pod
 /// has begun, the agent does not wait for the disk: nothing has run, and a pod that a loss of power
@@ -43,6 +44,7 @@ public struct PodDirectory: Hashable, Sendable {
   public var lockPath: String { path + "/lock" }
   var streamsPath: String { path + "/streams" }
   var supervisorLogPath: String { path + "/supervisor.log" }
+  var logSettingsPath: String { path + "/logging" }
   /// Holds an `AttemptDirectory` for each container.
   var attemptsPath: String { path + "/run" }
   /// Holds a folder for each `runc exec` that is under way.
@@ -58,7 +60,7 @@ public struct PodDirectory: Hashable, Sendable {
   /// The like for one container; it names the control group of a host's process.
   func groupName(container: String) -> String { "\(hostWideName)-\(container)" }
 
-  /// The log of one attempt of a container.
+  /// The log file of one attempt of a container, or a link to that file.
   public func logPath(container: String, attempt: Int) -> String {
     "\(path)/logs/\(container)/\(attempt).log"
   }
@@ -116,10 +118,14 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  /// Removes the folder. The desired copy goes first, so a crash leaves a folder that is no pod.
+  /// Removes the directory and the pod's logs. `desired` is removed first, so that the pod is not
+  /// recovered after a crash.
   func remove() throws(Errno) {
     try Files.removeTree(path + "/desired")
+    // A read-only /var/log must not prevent the removal. The next agent removes orphaned logs.
+    let logRemoval = Result { () throws(Errno) in try PodLogs(self).remove() }
     try Mounts.removeTree(path)
+    try logRemoval.get()
   }
 
   /// Makes the folder and the agent's files in it durable.

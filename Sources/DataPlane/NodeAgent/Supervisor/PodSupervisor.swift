@@ -202,7 +202,7 @@ public final class PodSupervisor {
       let attempt = try Attempt(
         spec, number: number, quality: orders.oomQuality, context, report: host.take)
       context.tolerating("remove old logs") {
-        try LogFile.removeOld(of: spec.name, attempt: number, in: context.folder)
+        try PodLogs(context.folder).removeOld(container: spec.name, attempt: number)
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt

@@ -28,19 +28,12 @@ struct TerminationMessage {
   func read(attempt: Int, hasFailed: Bool) throws(Errno) -> String {
     let written = try Files.tail(folder.terminationLog, bytes: Self.fileBytesMax)
     guard written.isEmpty, hasFailed, oci.fallsBackToLogs else { return written.text }
-    // So much is read that a first line which is cut lies before all that is kept.
-    let log = try Files.tail(
-      folder.pod.logPath(container: folder.container, attempt: attempt),
-      bytes: 2 * ContainerLog.partBytesMax)
-    let (space, newline) = (UInt8(ascii: " "), UInt8(ascii: "\n"))
-    var text: [UInt8] = []
-    for line in log.array.split(separator: newline).suffix(Self.logLinesMax) {
-      let fields = line.split(separator: space, maxSplits: 3, omittingEmptySubsequences: false)
-      guard fields.count == 4 else { continue }
-      text += fields[3]
-      if fields[2].elementsEqual("F".utf8) { text.append(newline) }
-    }
-    return String(decoding: text.suffix(Self.logBytesMax), as: UTF8.self)
+    let path = folder.pod.logPath(container: folder.container, attempt: attempt)
+    let reader = try LogFileReader(path: path, tailLines: Self.logLinesMax)
+    var lines = LogLines(LogOptions())
+    var text = ByteBuffer()
+    while case let bytes = try reader.read(), !bytes.isEmpty { lines.append(bytes, into: &text) }
+    return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)
   }
 }
 

@@ -1,4 +1,5 @@
 import Linux
+import NodeAgentCore
 
 /// The room that some folders take on their disk. Measuring it blocks the thread.
 struct DiskUse {
@@ -21,9 +22,17 @@ struct DiskUse {
 
   /// Measures the files that a container has written outside of volumes, and its logs.
   init(ofContainer name: String, in pod: PodDirectory) {
-    self.init(of: [
-      ContainerBundle(pod, container: name).path, AttemptDirectory(pod: pod, container: name).path,
-      "\(pod.path)/logs/\(name)",
-    ])
+    let shared = PodLogs(pod).ownedLocation.map { ["\($0.directory)/\(name)"] } ?? []
+    self.init(
+      of: shared + [
+        ContainerBundle(pod, container: name).path,
+        AttemptDirectory(pod: pod, container: name).path, "\(pod.path)/logs/\(name)",
+      ])
+  }
+
+  /// Measures the pod directory and the pod's logs.
+  init(ofPod pod: PodDirectory) {
+    let shared = PodLogs(pod).ownedLocation.map { [$0.directory] } ?? []
+    self.init(of: shared + [pod.path])
   }
 }

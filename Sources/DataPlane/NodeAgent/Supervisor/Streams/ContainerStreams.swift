@@ -14,7 +14,7 @@ final class ContainerStreams: StreamTarget {
   private let console: ContainerConsole
   private let folder: AttemptDirectory
   private let context: SupervisorContext
-  private let log: LogFile
+  let log: LogFile
   private var isLogBroken = false
   private var outputs: [ContainerOutput] = []
   private var sessions: [ClientSession] = []
@@ -26,7 +26,8 @@ final class ContainerStreams: StreamTarget {
     self.context = context
     console = spec.oci?.console ?? ContainerConsole()
     folder = AttemptDirectory(pod: context.folder, container: spec.name)
-    log = try LogFile(path: context.folder.logPath(container: spec.name, attempt: attempt))
+    log = try LogFile(
+      container: spec.name, attempt: attempt, in: context.folder, logger: context.logger)
   }
 
   // MARK: - The container's side

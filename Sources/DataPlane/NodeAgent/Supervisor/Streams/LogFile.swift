@@ -1,25 +1,50 @@
 import Base
+import EventLoop
 import Linux
+import NodeAgentCore
 
-/// The log of one attempt: both streams in one file, kept below twice `bytesMax` by renaming the
-/// full file to `<name>.1`.
+/// Writes both output streams of one attempt to its log file, and rotates that file.
 final class LogFile {
-  static let bytesMax: UInt64 = 10 << 20
-
+  private let pod: PodDirectory
+  private let container: String
   private let path: String
   private var file: FileDescriptor
-  private var written: UInt64
+  private var rotation: LogRotation
+  private var rotatedAt: Instant?
+  private var containerID: String?
   private var output = ContainerLog(.output)
   private var errors = ContainerLog(.errors)
 
-  init(path: String) throws(Errno) {
-    try Files.makeFolders(Files.folder(of: path))
+  init(container: String, attempt: Int, in pod: PodDirectory, logger: Logger) throws(Errno) {
+    let logs = PodLogs(pod)
+    let entry = pod.logPath(container: container, attempt: attempt)
+    var path = entry
+    do throws(Errno) {
+      try logs.createShared(container: container, attempt: attempt)
+      path = PodLogs.resolve(entry)
+      _ = try logs.open(path)
+    } catch {
+      guard logs.settings.location != nil else { throw error }
+      logger.warn(
+        "failed to create a container log in --pod-logs-dir; writing it to the pod directory, "
+          + "where log collectors do not find it", ["container": container, "error": error])
+      if path != entry { try Files.remove(entry) }
+      path = entry
+    }
+    file = try logs.open(path)
+    self.pod = pod
+    self.container = container
     self.path = path
-    file = try Self.open(path)
-    written = try file.status().size
+    rotation = logs.settings.rotation
   }
 
-  /// Takes what a stream gave; at its end, also a last line without an end.
+  /// Links to the log from `/var/log/containers`.
+  func link(containerID: String) throws(Errno) {
+    self.containerID = containerID
+    try PodLogs(pod).link(path, container: container, id: containerID)
+  }
+
+  /// Writes the complete lines of a stream. At the end of the stream, also writes a partial line.
   func write(
     _ bytes: Bytes, from stream: ContainerLog.Stream, isEnd: Bool = false
   ) throws(Errno) {
@@ -34,26 +59,42 @@ final class LogFile {
       if isEnd { errors.finish(time: time, into: &lines) }
     }
     if lines.isEmpty { return }
-    if written >= Self.bytesMax {
-      try Files.rename(path, to: path + ".1")
-      file = try Self.open(path)
-      written = 0
-    }
-    let text = lines.take()
-    try file.write(text)
-    written += UInt64(text.count)
+    // If the rotation fails, the lines are written to the old file.
+    let replacement = Result { () throws(Errno) in try replaceIfNeeded(at: time) }
+    try append(lines.take())
+    try replacement.get()
   }
 
-  /// Removes a container's logs but those of this attempt and of the one before it.
-  static func removeOld(of container: String, attempt: Int, in pod: PodDirectory) throws(Errno) {
-    let folder = Files.folder(of: pod.logPath(container: container, attempt: attempt))
-    for name in try Files.list(folder) {
-      guard let number = Int(name.prefix { $0 != "." }), number < attempt - 1 else { continue }
-      try Files.remove("\(folder)/\(name)")
+  private func append(_ lines: Bytes) throws(Errno) {
+    let size = try file.status().size
+    do throws(Errno) {
+      try file.write(lines)
+    } catch {
+      // An incomplete line would corrupt the next line that is written.
+      try file.truncate(to: size)
+      throw error
     }
   }
 
-  private static func open(_ path: String) throws(Errno) -> FileDescriptor {
-    try Files.open(path, [.write, .create, .append], mode: 0o640)
+  /// Rotates a full file, and recreates a file that another program has deleted.
+  private func replaceIfNeeded(at time: WallTime) throws(Errno) {
+    let status = try file.status()
+    if status.linkCount == 0 {
+      file = try PodLogs(pod).open(path)
+      if let containerID { try link(containerID: containerID) }
+      return
+    }
+    let now = Machine.now()
+    guard status.size >= UInt64(rotation.fileBytesMax) else { return }
+    if let rotatedAt, now - rotatedAt < LogRotation.intervalMin { return }
+    rotatedAt = now
+    let logs = PodLogs(pod)
+    rotation = logs.settings.rotation
+    let rotated = try PodLogs.rotatedFiles(of: path)
+    for old in rotated.dropLast(rotation.filesMax - 2) { try Mounts.removeTree(old) }
+    let suffix = LogRotation.suffix(at: time, after: rotated.last?.removingPrefix(path + "."))
+    // The file is missing if the previous rotation failed after the rename.
+    try unless(.notFound) { () throws(Errno) in try Files.rename(path, to: "\(path).\(suffix)") }
+    file = try logs.open(path)
   }
 }

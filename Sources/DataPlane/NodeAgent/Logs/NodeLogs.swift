@@ -1,0 +1,108 @@
+import Base
+import EventLoop
+import Linux
+public import NodeAgentCore
+
+/// Chooses the location of each pod's container logs, and monitors `--pod-logs-dir`.
+final class NodeLogs {
+  /// Nil if logs are stored in the pod directories.
+  private let directory: String?
+  private let rotation: LogRotation
+  private let logger: Logger
+  private var isFull = false
+
+  init(_ configuration: AgentConfiguration, logger: Logger) {
+    self.logger = logger
+    rotation = configuration.logRotation
+    let chosen = configuration.podLogsDirectory ?? Self.defaultDirectory(configuration, logger)
+    directory = chosen.isEmpty ? nil : chosen
+    guard let directory else { return }
+    do throws(Errno) {
+      try PodLogs.makePublicDirectory(directory)
+      try NodeDirectory(configuration.folder).removeOrphanedLogs(in: directory)
+      try PodLogs.makePublicDirectory(PodLogs.linksDirectory)
+    } catch {
+      logger.warn(
+        "failed to prepare \(directory) and \(PodLogs.linksDirectory); log collectors will not "
+          + "find container logs unless both directories are writable", ["error": error])
+    }
+  }
+
+  private static func defaultDirectory(_ configuration: AgentConfiguration, _ logger: Logger)
+    -> String
+  {
+    guard configuration.runtime == .containers else { return "" }
+    guard KubeletDirectory.isUsedByKubelet else { return PodLogs.defaultDirectory }
+    logger.warn(
+      "not using \(PodLogs.defaultDirectory), because a kubelet has run on this host and would "
+        + "delete the logs of pods that it does not know; to use it, set --pod-logs-dir",
+      ["found": KubeletDirectory.stateFile])
+    return ""
+  }
+
+  /// Saves the pod's log settings if they have changed. A pod keeps its first location, so that
+  /// its logs can be found and removed after `--pod-logs-dir` has changed.
+  func configure(_ pod: PodDirectory, _ desired: DesiredPodFile) {
+    let saved = PodLogs(pod).settings
+    var settings = saved
+    settings.rotation = rotation
+    // In a copy of a cluster directory, the location belongs to the original pod.
+    if let owner = saved.location?.owner, owner != pod.path, Files.exists(owner) {
+      settings.location = nil
+    }
+    if settings.location == nil, let directory {
+      settings.location = PodLogSettings.Location(
+        ofPod: desired.value, uid: pod.uid, in: directory, owner: pod.path)
+    }
+    guard settings != saved else { return }
+    do throws(Errno) {
+      try Files.replaceUnsynced(pod.logSettingsPath, with: settings.encoded)
+    } catch {
+      logger.warn("failed to save a pod's log settings", ["pod": pod.uid, "error": error])
+    }
+  }
+
+  /// Logs a warning when the file system becomes full.
+  func checkSpace() {
+    guard let directory, case .success(let space) = Result(catching: { try Files.space(directory) })
+    else { return }
+    let wasFull = isFull
+    isFull = space.availableBytes == 0
+    guard isFull, !wasFull else { return }
+    logger.warn(
+      "the file system for container logs is full; free disk space, or the output of running "
+        + "containers will be lost", ["path": directory])
+  }
+}
+
+extension NodeDirectory {
+  /// Removes the container logs of all pods of this node. The node must be stopped.
+  public func removeContainerLogs() throws(HostFailure) {
+    let pods = try resolved.pods()
+    try trying(to: "remove the container logs of \(path)") { () throws(Errno) in
+      for pod in pods { try PodLogs(pod).remove() }
+      for pod in try ArchiveDirectory(of: self).waitingDirectories() { try PodLogs(pod).remove() }
+      // An unprivileged user might not be allowed to list the directory.
+      try unless(.accessDenied) { () throws(Errno) in
+        try resolved.removeLogs(in: PodLogs.defaultDirectory) { _ in true }
+      }
+    }
+  }
+
+  /// Removes the logs of this node's pods that no longer exist and are not being archived.
+  fileprivate func removeOrphanedLogs(in directory: String) throws(Errno) {
+    let archived = Set(try ArchiveDirectory(of: self).waitingArrivals().map(\.uid))
+    try removeLogs(in: directory) { !Files.exists($0.path) && !archived.contains($0.uid) }
+  }
+
+  private func removeLogs(in directory: String, where isObsolete: (PodDirectory) -> Bool)
+    throws(Errno)
+  {
+    for name in try PodLogs.names(in: directory) {
+      guard let owner = PodLogs.owner(of: "\(directory)/\(name)"),
+        Files.folder(of: owner) == podsPath, isObsolete(PodDirectory(owner))
+      else { continue }
+      try PodLogs.remove(shared: "\(directory)/\(name)")
+    }
+  }
+}
