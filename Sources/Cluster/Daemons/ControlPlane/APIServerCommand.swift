@@ -127,12 +127,7 @@ public struct APIServerFlags {
     var configuration = APIServerConfiguration(
       core: try core(), address: SocketAddress(host, port: port), tls: try serving())
     configuration.furtherHosts = Array(hosts.dropFirst())
-    if values.isGiven("take-over") {
-      guard let pid = Int32(exactly: values.integer("take-over")), pid > 0 else {
-        throw BadFlag("--take-over: expected a process ID")
-      }
-      configuration.predecessor = pid
-    }
+    configuration.predecessor = try values.predecessor()
     configuration.tokens = try tokens()
     configuration.agents = try agents()
     configuration.frontProxy = try credentials("proxy-client-cert-file", "proxy-client-key-file")

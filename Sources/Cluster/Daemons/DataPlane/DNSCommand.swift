@@ -28,6 +28,7 @@ extension Command {
 private func runNameServer(_ values: FlagValues) throws {
   let settings = try DNSFlags(values: values).settings()
   let address = try values.socketAddress("metrics-address")
+  let predecessor = try values.predecessor()
   let logger = Logger("dns", minimum: try values.logLevel())
   let loop = try EventLoop()
   var isEnding = false
@@ -38,6 +39,14 @@ private func runNameServer(_ values: FlagValues) throws {
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
   let feed = try NetworkFeed(values.networkOrigin(loop: loop), loop: loop, logger: logger) {
     server.apply($0.changes)
+  }
+  if let predecessor {
+    // The old server has newer records than the copy on disk, so it serves until this one has too.
+    loop.run { isEnding || server.hasListed }
+    if isEnding { return }
+    try replace(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)
+  } else {
+    try server.listen(inheriting: nil)
   }
   let port = try HealthPort.listening(
     on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
@@ -50,4 +59,22 @@ private func runNameServer(_ values: FlagValues) throws {
   server.close()
   port.close()
   signals.close()
+}
+
+/// Starts `server` on the address of the process `pid`, and stops that process. Returns after it
+/// has exited, because it uses the metrics port until then.
+private func replace(
+  _ pid: Int32, at address: SocketAddress, by server: DNSServer, loop: EventLoop
+) throws {
+  var hasExited = false
+  do {
+    let process = try ProcessDescriptor(pid: pid)
+    let watcher = try ProcessWatcher(pid: pid, loop: loop) { hasExited = true }
+    defer { watcher.cancel() }
+    try server.listen(inheriting: try process.listeningSocket(at: address, of: pid))
+    try process.signal(.terminate)
+    _ = loop.run(atMost: .seconds(10)) { hasExited }
+  } catch let error as Errno {
+    throw BadFlag("--take-over: cannot replace the process \(pid): \(error)")
+  }
 }

@@ -57,6 +57,9 @@ struct DNSFlags {
         + "tries each pod's search domains itself, like CoreDNS autopath, so that pods send "
         + "fewer queries")
     flags.declare(
+      "take-over", .integer,
+      help: "PID of a DNS server to replace: start serving on its address, then stop it")
+    flags.declare(
       "metrics-address", .text, default: "127.0.0.1:9153",
       help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; port 0 selects a "
         + "free port")

@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// The address at which clients ask, by UDP and by TCP.
+/// The UDP socket and the TCP listener on which the DNS server receives queries.
 final class DNSPort {
   private let loop: EventLoop
   private let serves: (IPAddress) -> Bool
@@ -16,19 +16,26 @@ final class DNSPort {
   private static let streamsMax = 1000
   private static let streamsOfOneClientMax = 200
 
-  /// Only clients that `serves` approves may hold a connection.
+  /// Listens on `endpoint`. Only clients that `serves` approves may keep a connection open.
+  ///
+  /// `inherited` is the TCP listener of a server that is being replaced. Its UDP socket is not
+  /// needed, because Linux delivers datagrams to the socket that was bound last.
   init(
-    on endpoint: IPEndpoint, loop: EventLoop, serves: @escaping (IPAddress) -> Bool,
-    receive: @escaping (Bytes, NameClient) -> Void
+    on endpoint: IPEndpoint, inheriting inherited: consuming Socket?, loop: EventLoop,
+    serves: @escaping (IPAddress) -> Bool, receive: @escaping (Bytes, NameClient) -> Void
   ) throws(Errno) {
     self.loop = loop
     self.serves = serves
     self.receive = receive
     let address = SocketAddress(endpoint)
     let socket = try DatagramSocket.bind(to: address)
-    do {
+    do throws(Errno) {
       // The proxy makes the address local, and may start later.
-      listener = try TCPListener(on: address, bindsFreely: true, loop: loop) { [weak self] in
+      let stream =
+        if let own = inherited.take() { own } else {
+          try Socket.listen(on: address, bindsFreely: true)
+        }
+      listener = try TCPListener(stream, at: address.host, loop: loop) { [weak self] in
         self?.accept($0, from: $1)
       }
     } catch .addressInUse {
@@ -41,6 +48,10 @@ final class DNSPort {
   }
 
   var servesTCP: Bool { listener != nil }
+
+  var hasConnections: Bool { !streams.isEmpty }
+
+  func stopAccepting() { listener.take()?.close() }
 
   func send(_ response: Bytes, to client: NameClient) throws(Errno) {
     if let number = client.connection {

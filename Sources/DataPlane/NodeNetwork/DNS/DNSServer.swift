@@ -1,7 +1,7 @@
 import Base
 import DNS
 public import EventLoop
-import Linux
+public import Linux
 public import NetworkModel
 import NodeNetworkCore
 
@@ -17,13 +17,17 @@ public final class DNSServer {
   private var copy: IndexCopy?
   private var upstreams: [SocketAddress]?
   private var upstreamTimer: RepeatingTimer?
-  private var hasListed = false
+  /// Whether the records come from the store, and not only from the copy on disk.
+  public private(set) var hasListed = false
 
   /// The host's resolv.conf is read by a timer. It is often a chain of links or a mounted file,
   /// whose changes a watch on its folder would miss.
   private static let upstreamInterval = Duration.seconds(2)
 
-  /// Serves at once, from the copy on disk if there is one. The `worker` writes that copy.
+  /// The longest wait, at shutdown, for forwarded queries and TCP clients.
+  private static let drainTimeout = Duration.seconds(3)
+
+  /// Loads the copy of the records on disk, if there is one. The `worker` writes that copy.
   public init(
     _ settings: DNSSettings, loop: EventLoop, worker: WorkerPool, logger: Logger
   ) throws(DNSStartError) {
@@ -35,19 +39,6 @@ public final class DNSServer {
       domain: settings.domain, serverAddress: settings.address.address,
       ranges: settings.clusterRanges)
     core = NameServer(zone: zone, clientRanges: settings.clientRanges, seed: Machine.randomWord())
-    do {
-      port = try DNSPort(
-        on: settings.address, loop: loop, serves: { self.core.serves($0) },
-        receive: { self.take(.received($0, from: $1)) })
-    } catch {
-      throw .listening(settings.address, error)
-    }
-    if port?.servesTCP == false {
-      logger.warn(
-        "serving DNS over UDP only, not TCP: "
-          + "\(DNSStartError.listening(settings.address, .addressInUse))"
-      )
-    }
     copy = settings.folder.map {
       IndexCopy(in: $0, loop: loop, worker: worker, logger: logger) { self.core.zone.index }
     }
@@ -59,7 +50,24 @@ public final class DNSServer {
     upstreamTimer = loop.scheduleRepeating(every: Self.upstreamInterval, refreshUpstreams)
   }
 
-  /// Tells whether the cluster's names can be answered.
+  /// Starts serving. `inherited` is the TCP listener of a server that this one replaces.
+  public func listen(inheriting inherited: consuming Socket?) throws(DNSStartError) {
+    do {
+      port = try DNSPort(
+        on: settings.address, inheriting: inherited, loop: loop, serves: { self.core.serves($0) },
+        receive: { self.take(.received($0, from: $1)) })
+    } catch {
+      throw .listening(settings.address, error)
+    }
+    if port?.servesTCP == false {
+      logger.warn(
+        "serving DNS over UDP only, not TCP: "
+          + "\(DNSStartError.listening(settings.address, .addressInUse))"
+      )
+    }
+  }
+
+  /// Whether the server can resolve cluster names.
   public var isReady: Bool { core.zone.index.isInformed }
 
   public func renderMetrics() -> String { metrics.render(core) }
@@ -77,8 +85,11 @@ public final class DNSServer {
     copy?.noteChange()
   }
 
-  /// Brings the copy up to date and stops. It runs the loop, so call it after `run` has returned.
+  /// Completes the queries in progress, updates the copy on disk and stops. It runs the loop, so
+  /// call it after `run` has returned.
   public func close() {
+    port?.stopAccepting()
+    _ = loop.run(atMost: Self.drainTimeout) { !core.isForwarding && port?.hasConnections != true }
     upstreamTimer.take()?.cancel()
     copy.take()?.close()
     port.take()?.close()

@@ -46,6 +46,9 @@ public struct NameServer {
 
   public var cachedCount: Int { cache.count }
 
+  /// Whether any client is waiting for an upstream server's response.
+  public var isForwarding: Bool { forwarder.hasWaitingClients }
+
   public func serves(_ address: IPAddress) -> Bool {
     clientRanges.contains { $0.contains(address) } || zone.index.hasNode(at: address)
   }

@@ -30,6 +30,8 @@ struct Forwarder {
     upstreams = Upstreams(seed: seed)
   }
 
+  var hasWaitingClients: Bool { waitingClients.total > 0 }
+
   mutating func use(_ addresses: [String]) {
     upstreams.replace(by: addresses)
   }
