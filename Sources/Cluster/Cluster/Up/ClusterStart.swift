@@ -20,6 +20,8 @@ struct ClusterStart {
   var waits = true
   /// This host's member goes on as the only one.
   var forcesNewCluster = false
+  /// Whether components that are already running are restarted.
+  var restarts = false
 
   /// The plan that runs now.
   func run() async throws -> ClusterPlan {
@@ -40,6 +42,7 @@ struct ClusterStart {
     try await arrival.checkStanding()
     try await arrival.addMember()
     try await startSupervisor(plan)
+    if restarts { try await ComponentRestart(plan: plan, start: self).run() }
     if waits {
       try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
         try await awaitProcesses(plan)

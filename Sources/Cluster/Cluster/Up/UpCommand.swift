@@ -22,6 +22,9 @@ extension Command {
       "no-wait", .boolean,
       help: "start the cluster in the background and do not wait for it to be ready")
     flags.declare(
+      "restart", .boolean,
+      help: "also restart the components that are running, one at a time; pods keep running")
+    flags.declare(
       "force-new-cluster", .boolean,
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
@@ -37,7 +40,8 @@ extension Command {
         let steps = Steps()
         let start = ClusterStart(
           folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
-          waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"))
+          waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
+          restarts: values.boolean("restart"))
         let users =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
         try users?.check()

@@ -92,8 +92,8 @@ struct ProcessReplacement {
 
   /// The text is empty for a process that never hands its sockets over.
   private func obstacleToHandOver(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
-    guard plan.isAPIServer(row) else { return "" }
-    guard Program(row.command[0]).takesOver else {
+    guard plan.isAPIServer(row) || row.command[1] == "dns" else { return "" }
+    guard Program(row.command[0]).takesOver(row.command[1]) else {
       return "that version cannot take over the listening sockets"
     }
     do {

@@ -27,7 +27,10 @@ struct Program {
     UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "") ?? 1
   }
 
-  var takesOver: Bool { run("apiserver", "--help")?.output.text.contains("--take-over") == true }
+  /// Whether a subcommand can replace a running process without closing its sockets.
+  func takesOver(_ subcommand: String) -> Bool {
+    run(subcommand, "--help")?.output.text.contains("--take-over") == true
+  }
 
   private func run(_ arguments: String...) -> ProgramRun? {
     try? ProgramRun(ProcessSpecification(path, arguments), input: Bytes(), patience: .seconds(30))

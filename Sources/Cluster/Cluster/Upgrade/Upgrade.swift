@@ -15,9 +15,12 @@ struct Upgrade {
   let loop: EventLoop
   /// Members are replaced even where the store then has no majority for a moment.
   var isForced = false
-  let steps = Steps()
+  /// Processes that started earlier, in clock ticks after boot, are replaced even if up to date.
+  var earliestStartTicks: UInt64 = 0
+  var steps = Steps()
 
-  /// A process whose program or flags differ from its row in the process table.
+  /// A process that has to be replaced, usually because its program or flags differ from its row
+  /// in the process table.
   struct Outdated {
     let name: String
     let running: RunningCommand
@@ -34,8 +37,9 @@ struct Upgrade {
   func outdated() throws -> [Outdated] {
     let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
     let own = try supervisor.flatMap { running -> Outdated? in
-      try running.runs(try Machine.executablePath())
-        ? nil : Outdated(name: "supervise", running: running, row: nil, runsOtherProgram: true)
+      let isOther = try !running.runs(try Machine.executablePath())
+      guard isOther || isTooOld(running) else { return nil }
+      return Outdated(name: "supervise", running: running, row: nil, runsOtherProgram: isOther)
     }
     return (own.map { [$0] } ?? [])
       + (try outdated(under: try ClusterCommands(plan, folder: folder).table))
@@ -47,9 +51,15 @@ struct Upgrade {
       guard let running = try RunningCommand(try processes.process(row.name)) else { return nil }
       let isOther = try !running.runs(row.command[0])
       let usesOtherMembers = plan.isAPIServer(row) && !running.namesServers(of: row)
-      guard isOther || usesOtherMembers || !running.hasFlags(of: row) else { return nil }
+      guard isOther || usesOtherMembers || !running.hasFlags(of: row) || isTooOld(running) else {
+        return nil
+      }
       return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
     }
+  }
+
+  private func isTooOld(_ running: RunningCommand) -> Bool {
+    running.process.startTicks < earliestStartTicks
   }
 
   // MARK: - Checks
@@ -62,6 +72,11 @@ struct Upgrade {
         advice: "run 'keelson up' to start it with this version")
     }
     if changes.contains(where: { isMember($0.name) }) { try await checkMembers() }
+    try await checkVersions(changes)
+  }
+
+  /// Throws if this binary cannot replace the one that is running.
+  func checkVersions(_ changes: [Outdated]) async throws {
     guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
@@ -107,26 +122,35 @@ struct Upgrade {
     let changes = try outdated()
     try await check(changes)
     guard !changes.isEmpty else { return 0 }
+    try savePreviousVersion(changes)
+    try await start.prepareCertificates(plan, isNew: false)
+    try await replaceInOrder(changes, start)
+    try lock.unlock()
+    try upLock.unlock()
+    return changes.count
+  }
+
+  func savePreviousVersion(_ changes: [Outdated]) throws {
     if try previous.save(changes, of: try ClusterCommands(plan, folder: folder).table) {
       steps.done("previous version", "saved in \(folder.previous)")
     }
-    try await start.prepareCertificates(plan, isNew: false)
+  }
+
+  /// Replaces the outdated processes one at a time. The caller must have both locks.
+  func replaceInOrder(_ changes: [Outdated], _ start: ClusterStart) async throws {
     let table = try files.write()
     if let supervisor = changes.first(where: { $0.row == nil }) {
       try await replace(supervisor: supervisor.running.process, start)
     }
     for member in try outdated(under: table) where isMember(member.name) {
       // A member of the first release exits without responding to the requests in progress.
-      if plan.endpoints.count > 1, !Program(member.running.program).takesOver {
+      if plan.endpoints.count > 1, !Program(member.running.program).takesOver("apiserver") {
         try await moveAPIServers(awayFrom: member.name, table)
       }
       try await replace([member])
     }
     try await updateRoles()
     try await replace(try outdated(under: try files.write()))
-    try lock.unlock()
-    try upLock.unlock()
-    return changes.count
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once users are used.
@@ -214,7 +238,7 @@ struct Upgrade {
       return try running.runs(try Machine.executablePath()) && processes.isSupervised() ? true : nil
     }
     if isInPlace {
-      steps.done("supervisor", "running the new binary")
+      steps.done("supervisor", "restarted with the installed binary")
     } else {
       try await start.startSupervisor(plan)
     }

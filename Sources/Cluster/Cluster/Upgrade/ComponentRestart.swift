@@ -1,0 +1,43 @@
+import Base
+import CommandKit
+import Linux
+
+/// The restart of every running component for `keelson up --restart`. Pods keep running.
+///
+/// It follows the steps of an upgrade, because the binary may have changed too. Unlike an upgrade,
+/// it continues in an unhealthy cluster, which is a common reason for a restart.
+struct ComponentRestart {
+  let plan: ClusterPlan
+  /// The start that this restart is a part of. It has the lock of `up`.
+  let start: ClusterStart
+
+  func run() async throws {
+    guard let own = try ProcessStatus.read(pid: Machine.processID) else { throw Errno.noProcess }
+    let (folder, loop) = (start.folder, start.loop)
+    let upgrade = Upgrade(
+      plan: plan, folder: folder, loop: loop, earliestStartTicks: own.startTicks,
+      steps: start.steps)
+    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let changes = try upgrade.outdated()
+    try await upgrade.checkVersions(changes)
+    try upgrade.savePreviousVersion(changes)
+    do {
+      try await upgrade.replaceInOrder(changes, start)
+    } catch let error as CommandError {
+      complain("Warning: cannot restart the components one at a time: \(error.message)")
+      try restartTogether(changes)
+    }
+    try lock.unlock()
+  }
+
+  /// Stops those of the processes that are still running. The supervisor starts them again.
+  private func restartTogether(_ changes: [Upgrade.Outdated]) throws {
+    let processes = try ClusterProcesses(folder: start.folder)
+    let components = changes.filter { $0.row != nil }
+    _ = try processes.end(components.map(\.running.process), grace: .seconds(5))
+    for component in components {
+      try Files.removeTree(start.folder.predecessor(of: component.name))
+    }
+    start.steps.done("processes", "restarted the remaining components together")
+  }
+}
