@@ -101,6 +101,7 @@ import Testing
       (rows(service(at: "None"), slice()), []),
       (rows(service(spec: "type: ExternalName, externalName: x"), slice()), []),
       (rows(service(meta: "labels: {service.kubernetes.io/service-proxy-name: x}")), []),
+      (rows(service(meta: "labels: {service.kubernetes.io/headless: ''}")), []),
       (rows(service(spec: "externalIPs: [10.244.0.1, 10.96.0.1, 127.0.0.1, 239.0.0.1]")), plain),
       (rows(service(), slice().replacing("10.244", with: "127.0")), plain),
       (rows(service(spec: guarded) + balanced), plain + ["192.0.2.9:80/TCP"]),

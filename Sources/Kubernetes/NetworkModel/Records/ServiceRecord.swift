@@ -80,7 +80,9 @@ extension ServiceRecord {
     default: break
     }
     let meta = service["metadata"]
-    isProxied = meta?["labels"]?["service.kubernetes.io/service-proxy-name"]?.string == nil
+    isProxied = ["service-proxy-name", "headless"].allSatisfy {
+      meta?["labels"]?["service.kubernetes.io/\($0)"]?.string == nil
+    }
     weights = meta?["annotations"]?[TrafficWeights.annotation]?.string.flatMap(TrafficWeights.init)
     if let time = meta?["creationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:)) {
       creationSeconds = UInt64(clamping: time.milliseconds / 1000)
