@@ -1,8 +1,13 @@
 """Tests how `keelson proxy` starts, or refuses to: python3 proxy_start.py [Class.test]"""
 
+import contextlib
+import http.client
+import json
+import socket
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 
 from rig import TCP, Proxy, Rig, isolation, run, service, until
 from lab import is_listening
@@ -50,8 +55,39 @@ class Start(unittest.TestCase):
         until(lambda: is_listening("127.0.0.1:10249"), "the proxy's port")
         self.assertEqual(proxy.page("/healthz"), "ok")
         self.assertIn("Services have not been loaded yet", proxy.page("/readyz"))
+        self.assertEqual(self.health(), (503, False))
         self.assertEqual(self.rig.ask(self.rig.client, "10.96.0.20").host, self.rig.a)
         self.assertEqual(proxy.stop(), 0)
+
+    def health(self):
+        until(lambda: is_listening("192.0.2.1:10256"), "the health port")
+        with contextlib.closing(http.client.HTTPConnection("192.0.2.1", 10256)) as connection:
+            connection.request("GET", "/healthz")
+            response = connection.getresponse()
+            return response.status, json.load(response)["healthy"]
+
+    def test_it_serves_the_endpoints_of_kube_proxy(self):
+        with Proxy("nftables") as proxy:
+            proxy.load()
+            self.assertEqual(self.health(), (200, True))
+            self.assertEqual(proxy.page("/proxyMode"), "nftables")
+
+    def test_a_busy_health_port_does_not_stop_it(self):
+        with socket.create_server(("", 10256)), Proxy("auto") as proxy:
+            proxy.load(service("web", "10.96.0.20", [self.rig.a]))
+            self.assertEqual(self.rig.ask(self.rig.client, "10.96.0.20").host, self.rig.a)
+            self.assertIn("--healthz-bind-address", "".join(proxy.warnings()))
+
+    def test_conntrack_timeouts_are_set_unless_the_administrator_has_changed_them(self):
+        files = [Path("/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_" + name)
+                 for name in ("close_wait", "established")]
+        for before, after in ((60, 432000), (3600, 86400)), ((90, 500000), (90, 500000)):
+            for file, value in zip(files, before):
+                file.write_text(str(value))
+            with Proxy("auto") as proxy:
+                proxy.load()
+                self.health()
+                self.assertEqual(tuple(int(file.read_text()) for file in files), after)
 
 
 if __name__ == "__main__":

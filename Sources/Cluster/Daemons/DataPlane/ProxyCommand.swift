@@ -35,6 +35,9 @@ extension Command {
 private func runProxy(_ values: FlagValues) throws {
   let settings = try ProxyFlags(values: values).settings()
   let address = try values.socketAddress("metrics-address")
+  let healthAddress =
+    values.text("healthz-bind-address").isEmpty
+    ? nil : try values.socketAddress("healthz-bind-address")
   let logger = Logger("proxy", minimum: try values.logLevel())
   let loop = try EventLoop()
   let ending = Ending(loop: loop) {
@@ -46,12 +49,14 @@ private func runProxy(_ values: FlagValues) throws {
   let proxy = try ProxyProcess(
     settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
   let port = try HealthPort.listening(
-    on: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
-    obstacles: { proxy.obstacles })
+    on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
+    metrics: { proxy.metricsPage }, obstacles: { proxy.obstacles })
+  let health = healthAddress.map { ProxyHealthPort(on: $0, for: proxy, loop: loop, logger: logger) }
   logger.info(
     "proxy started", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])
   ending.stop = proxy.stop
   loop.run()
+  health?.close()
   port.close()
   signals.close()
 }

@@ -57,6 +57,10 @@ public struct ProxyFlags {
       help: "IP:PORT on which to serve /healthz, /livez, /readyz and /metrics; port 0 selects a "
         + "free port")
     flags.declare(
+      "healthz-bind-address", .text, default: "0.0.0.0:10256",
+      help: "IP:PORT on which to serve /healthz for external load balancers; an empty value "
+        + "disables this port")
+    flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
     return flags
   }

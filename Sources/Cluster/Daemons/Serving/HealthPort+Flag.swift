@@ -8,19 +8,21 @@ extension HealthPort {
   /// a free port, so that several copies can run on one host.
   static func listening(
     on address: SocketAddress, isDefault: Bool = false, loop: EventLoop, logger: Logger,
-    metrics: @escaping () -> String, obstacles: @escaping () -> [String]
+    constants: [String: String] = [:], metrics: @escaping () -> String,
+    obstacles: @escaping () -> [String]
   ) throws(BadFlag) -> HealthPort {
     do {
       return try HealthPort(
-        on: address, loop: loop, logger: logger, metrics: metrics, obstacles: obstacles)
+        on: address, loop: loop, logger: logger, constants: constants, metrics: metrics,
+        obstacles: obstacles)
     } catch {
       guard isDefault, error == .addressInUse else {
         throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
       }
     }
     let port = try listening(
-      on: SocketAddress(address.host, port: 0), loop: loop, logger: logger, metrics: metrics,
-      obstacles: obstacles)
+      on: SocketAddress(address.host, port: 0), loop: loop, logger: logger, constants: constants,
+      metrics: metrics, obstacles: obstacles)
     logger.info(
       "the default metrics port is in use; using a free port",
       ["default": address, "metrics": port.address])

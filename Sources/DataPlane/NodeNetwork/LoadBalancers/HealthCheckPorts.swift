@@ -18,8 +18,8 @@ final class HealthCheckPorts {
   private var isRetryPlanned = false
 
   private static let retryPause = Duration.seconds(5)
-  /// Anybody may connect, and must not use up the proxy's descriptors or memory.
-  private static var limits: HTTPServerLimits {
+  /// Low limits, because unauthenticated clients must not use up descriptors or memory.
+  static var limits: HTTPServerLimits {
     var limits = HTTPServerLimits()
     (limits.connectionsMax, limits.bodyBytesMax) = (128, 4096)
     return limits

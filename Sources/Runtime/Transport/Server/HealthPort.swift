@@ -3,14 +3,15 @@ public import EventLoop
 import HTTP
 public import Linux
 
-/// The pages of a component over plain HTTP, for a loopback address: health as
-/// kube-controller-manager and kube-scheduler tell it, and metrics.
+/// A component's health and metrics endpoints over plain HTTP, as kube-controller-manager and
+/// kube-scheduler serve them.
 public final class HealthPort {
   private let port: PlainHTTPPort
 
-  /// `obstacles` gives the reasons for which the component is not ready, and none once it is.
+  /// Listens on `address`. `obstacles` returns the reasons why the component is not ready.
+  /// `constants` has the responses for additional paths.
   public init(
-    on address: SocketAddress, loop: EventLoop, logger: Logger,
+    on address: SocketAddress, loop: EventLoop, logger: Logger, constants: [String: String] = [:],
     metrics: @escaping () -> String, obstacles: @escaping () -> [String]
   ) throws(Errno) {
     port = try PlainHTTPPort(on: address, loop: loop, logger: logger) { request in
@@ -24,7 +25,9 @@ public final class HealthPort {
         let lines = obstacles().map { "[-]\($0)\n" }
         if lines.isEmpty { return Self.page(.ok, "ok") }
         return Self.page(.internalServerError, lines.joined() + "readyz check failed\n")
-      default: return Self.page(.notFound, "404 page not found\n")
+      case let path:
+        return constants[path].map { Self.page(.ok, $0) }
+          ?? Self.page(.notFound, "404 page not found\n")
       }
     }
   }

@@ -25,6 +25,9 @@ public final class ProxyProcess {
   private let ingress: IngressServer?
   private var addresses: HostAddresses?
   private var onStopped: (() -> Void)?
+  private var hasTunedConntrack = false
+  /// When the kernel last accepted the rules.
+  private(set) var lastWriteTime = WallTime(milliseconds: 0)
 
   /// Begins to work as soon as the loop runs.
   public init(
@@ -116,7 +119,11 @@ public final class ProxyProcess {
     do {
       host.take(.written(try kernel.carryOut(order, now: begun)))
       metrics.writeSeconds.observe(Machine.now() - begun)
-      metrics.lastWrite.set(Machine.wallTime().milliseconds / 1000)
+      lastWriteTime = Machine.wallTime()
+      metrics.lastWrite.set(lastWriteTime.milliseconds / 1000)
+      // The settings exist only after the first rules have loaded the kernel module.
+      if !hasTunedConntrack { ConntrackSetting.applyAll(logger: logger) }
+      hasTunedConntrack = true
     } catch {
       metrics.failures.increment()
       host.take(.writeFailed(reason: error.description))

@@ -1,0 +1,23 @@
+import Base
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+extension ConntrackSetting {
+  /// Writes the settings to the kernel. Services work without them, so failures are only logged.
+  static func applyAll(logger: Logger) {
+    for setting in all(processorCount: Machine.processorCount) {
+      do throws(Errno) {
+        guard let current = Int(try Files.read(setting.path).text.dropLast()),
+          setting.replaces(current)
+        else { continue }
+        try Files.open(setting.path, .write).write(Bytes("\(setting.value)"))
+        logger.info("set a conntrack sysctl", ["name": setting.name, "value": setting.value])
+      } catch {
+        logger.log(
+          setting.isGlobal ? .info : .warn, "failed to set a conntrack sysctl",
+          ["name": setting.name, "value": setting.value, "error": error])
+      }
+    }
+  }
+}
