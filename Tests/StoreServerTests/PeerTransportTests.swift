@@ -243,7 +243,7 @@ import Testing
     let first = try End("a", of: trusted, loop: loop)
     let intruder = try End("b", of: stranger, loop: loop)
     Self.wait(loop, "the other authority is refused") {
-      first.lines.contains("TLS failed on the peer port")
+      first.lines.contains("failed to establish TLS on the peer port")
     }
     #expect(first.events.isEmpty && intruder.events.isEmpty)
     intruder.close()

@@ -41,8 +41,8 @@ actor WhyReport {
       let name = asked.target["name"], !name.isEmpty
     else {
       throw .badRequest(
-        "the query must specify a built-in resource type and an object name, "
-          + "such as ?resource=pods&namespace=default&name=web")
+        "the URL must specify a built-in resource type and an object name; "
+          + "for example, ?resource=pods&namespace=default&name=web")
     }
     let namespace = kind.isNamespaced ? asked.target["namespace"] ?? "default" : ""
     try asked.check(AccessAttributes("get", kind, in: namespace, name: name))

@@ -128,7 +128,7 @@ public final class APIServer {
         logger.info("took over the listening sockets; stopping the previous API server")
       } catch {
         logger.warn(
-          "failed to replace the previous API server process (--take-over); it may still be running",
+          "failed to take over from the previous API server process, which may still be running",
           ["error": error])
       }
     }

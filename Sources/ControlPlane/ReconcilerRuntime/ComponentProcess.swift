@@ -48,8 +48,8 @@ public final class ComponentProcess {
         try crashContext.abortStalledWork(afterSeconds: Self.keySecondsMax)
       } catch {
         logger.warn(
-          "failed to read the crash log or to start hang detection; an object that makes this "
-            + "process crash or hang may do so again after every restart", ["error": error])
+          "failed to set up crash recovery; if an object causes this process to crash or hang, "
+            + "the failure may repeat after every restart", ["error": error])
       }
     }
     let host = CoreHost(ControlComponent(configuration), on: loop)

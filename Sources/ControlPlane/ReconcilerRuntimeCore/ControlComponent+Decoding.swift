@@ -97,8 +97,8 @@ extension ControlComponent {
     }
     guard let object = needed.first else { return }
     throw .failed(
-      "this change depends on the store (etcd) key \(object.key.bytes.text), which is "
-        + "unreadable; restore the key from a backup or delete it")
+      "cannot make this change because the stored object \(object.key.bytes.text) is "
+        + "unreadable; restore that object from a backup, or delete it")
   }
 }
 

@@ -56,7 +56,7 @@ public enum WriteCheck {
     guard StoreKey(key.bytes) != key else { return }
     throw .badRequest(
       "invalid storage key \(key.bytes.text.truncated()): "
-        + "the object's name or namespace is empty or contains '/'")
+        + "names and namespaces must not be empty or contain '/'")
   }
 
   private static func checkSyntax(

@@ -62,8 +62,8 @@ public struct KubeconfigContext: Equatable, Sendable {
     let unset: [JSONValue] = [.null, false, ""]
     guard let field = fields.first(where: { !unset.contains(entry[$0] ?? .null) }) else { return }
     throw APIFailure(
-      "\"\(field)\" is not supported; use a kubeconfig that has a certificate-authority "
-        + "and either a client certificate or a token")
+      "the field \"\(field)\" is not supported; use a kubeconfig that has a "
+        + "certificate-authority and either a client certificate or a token")
   }
 
   private static func server(_ text: String) throws(APIFailure) -> URL {

@@ -75,9 +75,8 @@ final class AppliedMarkFile {
       return try SharedPage(path, count: count)
     } catch {
       logger.warn(
-        "cannot record the last applied Raft index in shared memory; the member keeps "
-          + "running, but after a crash it will not serve requests until it has found a "
-          + "leader",
+        "cannot record the last applied Raft index in shared memory; if this member "
+          + "crashes, it will not serve requests until it reconnects to a leader",
         ["folder": Self.memory, "error": "\(error)"])
       return nil
     }

@@ -133,8 +133,8 @@ final class StoreServer: PeerTransportDelegate {
     else { return }
     let update = "member update \(configuration.name) --peer-urls \(own.joined(separator: ","))"
     logger.warn(
-      "other members may be unable to connect: the member list has peer URLs for this "
-        + "member that differ from --initial-advertise-peer-urls; to update the list, "
+      "detected a peer URL change: --initial-advertise-peer-urls does not match the member "
+        + "list, so other members may be unable to connect; to update the list, "
         + "run 'keelson store \(update)'",
       ["known": known.joined(separator: ","), "unless-done": "keelson store \(update)"])
   }
@@ -276,12 +276,13 @@ final class StoreServer: PeerTransportDelegate {
     case .peerDamaged(let peer):
       metrics.peerCorruptions.increment()
       logger.warn(
-        "alarm CORRUPT: another member has damaged data and is being repaired "
-          + "automatically", ["peer": peer])
+        "alarm CORRUPT: a peer has damaged data; that peer is being repaired automatically",
+        ["peer": peer])
     case .hashMismatch(let peer, let revision):
       metrics.peerCorruptions.increment()
       logger.error(
-        "possible data corruption: a peer's key-value hash differs from this member's",
+        "detected possible data corruption: the key-value hash differs between this member "
+          + "and a peer",
         ["peer": peer, "revision": revision])
     case .malformedFrame(let peer, let error):
       logger.warn("received a malformed peer message", ["peer": peer, "error": "\(error)"])
@@ -336,8 +337,9 @@ final class StoreServer: PeerTransportDelegate {
         }
       case .directoryRemoved:
         logger.error(
-          "stopped: the data directory was removed. Replace this member ('keelson help members') "
-            + "or restore a backup ('keelson help backups').",
+          "stopped: the data directory was removed. Replace this member (see 'keelson help "
+            + "members') or, if no other member has the data, restore a backup (see 'keelson help "
+            + "backups').",
           ["directory": configuration.dataDirectory])
         finish(.exit(code: 1))
       }
@@ -363,7 +365,7 @@ final class StoreServer: PeerTransportDelegate {
     } catch {
       let reason = (error as? MemberError).map { StartError.text(of: $0, directory) } ?? "\(error)"
       logger.error(
-        "stopped: cannot repair the damaged files in the data directory",
+        "stopped: the data directory has damaged files, and the automatic repair failed",
         ["directory": directory, "error": reason])
       return false
     }
@@ -409,29 +411,31 @@ final class StoreServer: PeerTransportDelegate {
         ["error": StartError.text(of: error, configuration.dataDirectory)])
     case .removed:
       logger.warn(
-        "stopped: this member was removed from the cluster. If --force-new-cluster removed it, "
-          + "its data directory may contain writes that the cluster does not have")
+        "stopped: this member was removed from the cluster. If the cause was "
+          + "--force-new-cluster on another member, this member's data directory may contain "
+          + "writes that are missing from the cluster")
       return finish(.exit(code: 0))
     case .alreadyBootstrapped:
       logger.error(
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
     case .rolledBack(let had, let has):
       logger.error(
-        "the data directory is an outdated copy: its Raft log lacks writes that this "
-          + "member acknowledged; rebuilding this member automatically from the other "
-          + "members",
+        "detected an outdated data directory: it lacks writes that this member acknowledged "
+          + "(the Raft log ends at index \(has) instead of \(had)); rebuilding this member "
+          + "automatically from the other members",
         ["acknowledged": had, "log-ends": has])
       return rebuild()
     case .diverged(let revision):
       logger.error(
-        "alarm CORRUPT: this member's key-value hash differs from that of the majority "
-          + "of members; rebuilding this member automatically from the other members",
+        "alarm CORRUPT: this member's data does not match the data on the majority "
+          + "of members (the key-value hash differs); rebuilding this member automatically from "
+          + "the other members",
         ["revision": revision])
       return rebuild()
     case .damaged(let file):
       logger.error(
-        "alarm CORRUPT: a data file is damaged, truncated or missing; this member is "
-          + "unavailable while it repairs the file",
+        "alarm CORRUPT: a data file failed its integrity check; this member is "
+          + "unavailable until the automatic repair completes",
         ["file": "\(configuration.dataDirectory)/\(file.text)"])
       isDamaged = true
       if case .leaving = phase { return finish(.exit(code: 0)) }

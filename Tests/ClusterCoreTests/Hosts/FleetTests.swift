@@ -35,7 +35,7 @@ import Testing
     ("roles: store", "role: store", "hosts[1]: unknown field \"role\""),
     ("roles: store", "roles: master", "hosts[1].roles: expected \"all\""),
     ("10.0.0.2", "s1.test", "hosts[1].address: expected an IPv4 address"),
-    ("10.0.0.2", "10.0.0.4", "hosts[1]: duplicate name or address: already used by n1 at 10.0.0.4"),
+    ("10.0.0.2", "10.0.0.4", "hosts[1]: duplicate address: already used by n1 at 10.0.0.4"),
     ("name: s1, ", "", "hosts[1].name: is missing"),
     ("[store, control-plane]", "node", "hosts: at least one host"),
     ("name: s1", "name: 01", "hosts[1].name: must be a string; put it in quotes"),
@@ -43,7 +43,7 @@ import Testing
     ("10.0.0.2", "10.0.0.100", "hosts[1].address: must differ from cluster.api-address"),
     ("2222", "99999", "ssh.port"),
     ("registries.yaml", "../x", "files.../x: expected a path inside"),
-    ("static-pods", "name", "cluster.name: is not a cluster-wide setting"),
+    ("static-pods", "name", "cluster.name: not a cluster-wide setting"),
     ("files:", "ssh:", "line 3: duplicate key ssh"),
   ])
   func `names what is wrong`(right: String, wrong: String, message: String) {

@@ -64,7 +64,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 
   @Test(arguments: [
     (host("h0", 9), "the name h0 is already used by a host at 10.0.0.1"),
-    (host("h0", 1, .all), "the name h0 is already used by a host at 10.0.0.1 with the roles node"),
+    (host("h0", 1, .all), "the name h0 is already used by a host at 10.0.0.1 (roles: node)"),
     (host("other", 1), "the address 10.0.0.1 is already used by h0"),
     (host("other", 100), "10.0.0.100 is the virtual IP of the API servers"),
     (host("Upper", 9), "lowercase"), (host("a..b", 9), "lowercase"),

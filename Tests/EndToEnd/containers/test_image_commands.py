@@ -233,7 +233,7 @@ class Pulls(Case):
         self.configure("http://127.0.0.1:1")
         self.assertRegex(self.refusal("pull", name), (
             f"cannot pull {name}:latest: mirror http://127.0.0.1:1: .*Connection refused; "
-            f"then mirror {self.registry.url}: manifest latest: not found [^;]*$"))
+            f"then mirror {self.registry.url}: manifest for tag latest: not found [^;]*$"))
         self.configure("http://127.0.0.1:1", only=False)
         self.image("pull", name)
 

@@ -349,7 +349,7 @@ class WALDirectory(DropInCase):
         a.kill()
         a.program = ("env", "ETCD_WAL_DIR=log", *SERVE)
         self.alone(key, member=a).kill()
-        self.assertIn("ETCD_WAL_DIR is ignored", a.log())
+        self.assertIn("ignoring ETCD_WAL_DIR", a.log())
         self.assertFalse(Path("log").exists())
         shutil.copytree("a/wal", "copy")
         self.alone(key, "--wal-dir=log", member=a).kill()

@@ -121,7 +121,7 @@ class Restrictions(Case):
                 ("ETCD_PEER_CERT_ALLOWED_CN=\u00e9", "composed", "decomposed")]):
             member = self.secure(variable, name=f"m{number}")
             # Only a client that passes TLS gets as far as the peer protocol.
-            for count, (name, outcome) in enumerate([(bad, "TLS failed"), (good, "received invalid data")], 1):
+            for count, (name, outcome) in enumerate([(bad, "failed to establish TLS"), (good, "received invalid data")], 1):
                 self.request(member.peer, name)
                 until(lambda m=member, n=count: m.log().count("on the peer port") == n, "a log line")
                 self.assertIn(outcome, member.log(), variable)

@@ -65,11 +65,11 @@ extension Discovery {
   }
 
   @Test(arguments: [
-    ("interval: 500ms", "interval is \"500ms\""), ("port: none", "declares the port none"),
+    ("interval: 500ms", "interval is \"500ms\""), ("port: none", "port \"none\" not found"),
     ("scheme: ftp", "not a valid HTTP"), (#"path: "/a\r\nb""#, "not a valid HTTP"),
     ("relabelings: [{action: hashmod}]", "relabelings[0].action is hashmod"),
     ("metricRelabelings: [{action: drop, regex: '['}]", "metricRelabelings[0].regex"),
-    ("relabelings: [{targetLabel: __address__, replacement: '192.0.2.1:80'}]", "not 192.0.2.1"),
+    ("relabelings: [{targetLabel: __address__, replacement: '192.0.2.1:80'}]", "is 192.0.2.1;"),
     (#"tlsConfig: {serverName: "a\nb"}"#, "contains a line break"),
   ])
   func `an endpoint that cannot work is told`(endpoint: String, words: String) throws {

@@ -185,7 +185,7 @@ import Testing
   @Test func `a mistake in a table file is named`() {
     let service = "kind: Service\nmetadata: {name: a}\n"
     let cases = [
-      ("a: [", "line "), ("kind: Pod\nmetadata: {name: a}", "object 1 (Pod/a): expected"),
+      ("a: [", "line "), ("kind: Pod\nmetadata: {name: a}", "object 1 (Pod/a): the kind must be"),
       (service, "spec.clusterIP"), (service + "spec: {clusterIP: 10.96.0}", "spec.clusterIP"),
       (service + "spec: {clusterIP: None, ports: [{port: 70000}]}", "1 to 65535"),
       (service + "spec: {clusterIP: None, externalIPs: [x]}", "\"x\" is not a valid IP address"),

@@ -81,7 +81,7 @@ public final class RegistryPod {
     do {
       for path in try storage.repair() {
         logger.warn(
-          "repaired or removed a file that an interrupted image push left incomplete",
+          "cleaned up an incomplete file from an interrupted image push",
           ["path": path])
       }
     } catch {

@@ -67,7 +67,7 @@ final class ServerProcess {
           try storage.markUsed(digest)
         } catch {
           logger.error(
-            "failed to update the last-used time of an image blob, which garbage collection uses",
+            "failed to mark an image blob as recently used; garbage collection may delete it",
             ["digest": digest, "error": error])
         }
       }

@@ -29,7 +29,7 @@ extension SwarmSession {
       guard try await client.wait(for: pods(of: spec), within: limit, until: \.isEmpty) != nil
       else {
         throw APIFailure(
-          "timed out waiting for the tasks (pods) of service \(spec.name) to terminate; "
+          "timed out waiting for the pods of service \(spec.name) to terminate; "
             + "run `keelson why` for details")
       }
     }

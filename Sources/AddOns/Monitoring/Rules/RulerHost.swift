@@ -64,7 +64,7 @@ final class RulerHost {
       if Files.exists(file) { return try SavedAlerts(Files.read(file)) }
     } catch {
       logger.warn(
-        "failed to read the saved alert state; active alerts will fire again",
+        "failed to read the saved alert state; alert notifications may be sent again",
         ["file": file, "reason": "\(error)"])
     }
     return SavedAlerts()

@@ -23,7 +23,8 @@ public struct SavedAlerts: Sendable {
   public init(_ bytes: Bytes) throws {
     let file = JSONField(try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
     guard file["version"].value == Self.version else {
-      throw file["version"].error("only file format version \(Self.version.text()) is supported")
+      throw file["version"].error(
+        "unsupported file format; expected version \(Self.version.text())")
     }
     groups = try file["groups"].members { group in
       GroupState(rules: try group.members { RuleState(alerts: try $0.elements.map(Alert.init)) })
@@ -98,7 +99,7 @@ extension Outbox {
 
 extension JSONField {
   fileprivate func time() throws(JSONFieldError) -> Int64 {
-    guard let time = WallTime(rfc3339: text) else { throw error("is not a valid timestamp") }
+    guard let time = WallTime(rfc3339: text) else { throw error("invalid timestamp") }
     return time.milliseconds
   }
 

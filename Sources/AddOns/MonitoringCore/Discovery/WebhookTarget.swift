@@ -44,8 +44,8 @@ public struct WebhookTarget: Sendable {
         let port = url.effectivePort
       else {
         throw Objection(
-          "the webhook URL must be a valid HTTP or HTTPS URL without a user name or password "
-            + "(set credentials in httpConfig.basicAuth)")
+          "the webhook URL is invalid; use the form http[s]://HOST[:PORT]/PATH, "
+            + "and put any user name and password in httpConfig.basicAuth")
       }
       let service = ServiceName(url.host, seenFrom: namespace)
       if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }

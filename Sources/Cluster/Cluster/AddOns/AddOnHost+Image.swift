@@ -16,9 +16,14 @@ extension AddOnHost {
   func programsToPack() throws -> [String] {
     guard !addOn.packedPrograms.isEmpty else { return [] }
     guard !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers, plan.network.isOn else {
+      var problem = "Service networking is disabled on this host"
+      if plan.nodes.isEmpty {
+        problem = "this host has no node"
+      } else if plan.nodeSettings.runtime != .containers {
+        problem = "this host runs pods as processes, not in containers"
+      }
       throw CommandError(
-        "the add-on \(addOn.name) requires a node on this host that runs pods in containers "
-          + "and has Service networking enabled",
+        "cannot enable the add-on \(addOn.name): \(problem)",
         advice: "run 'keelson up --runtime containers' as root")
     }
     let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"

@@ -51,8 +51,8 @@ extension AddOnSession {
     let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
     guard try supervisor?.runs(try Machine.executablePath()) == true else {
       throw CommandError(
-        "the running cluster and this command use different versions of Keelson",
-        advice: "run 'keelson upgrade apply' first")
+        "this keelson binary differs from the binary that the cluster is running",
+        advice: "run 'keelson upgrade apply' to switch the cluster to this binary, then try again")
     }
   }
 

@@ -113,8 +113,8 @@ struct CertificateUpkeep {
     guard now < start else { return }
     let path = folder.certificate(authorities.door.authority)
     throw CommandError(
-      "this host's clock is at \(now.rfc3339), "
-        + "but \(path) is not valid before \(start.rfc3339)",
+      "the CA certificate \(path) is not valid before \(start.rfc3339), "
+        + "but this host's clock shows \(now.rfc3339)",
       advice: "correct the clock; if the clock is already correct, delete this CA certificate "
         + "and its .key file, then run 'keelson up' to create a new CA")
   }

@@ -84,7 +84,7 @@ struct HostUpkeep {
       }
       guard try await store.replace(authoritiesOf: revision, with: next) else {
         throw CommandError(
-          "cannot update the CAs: another host changed them at the same time",
+          "cannot update the CA certificates: another host was updating them at the same time",
           advice: "check the current state with 'keelson certs'")
       }
       try next.keep(in: folder)

@@ -65,8 +65,8 @@ private struct ReconcilerCertificate {
     }
     if [desired, actual].contains(where: { Array($0.utf8).contains("{cn}".utf8) }) {
       throw BadFlag(
-        "--desired and --actual cannot contain {cn}: the store's access rules reserve it "
-          + "as a placeholder for the certificate's common name")
+        "the key prefixes in --desired and --actual cannot contain the reserved string {cn}; "
+          + "choose a prefix without it")
     }
     (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
     directory = try resolvedFolder(values.givenText("out") ?? name)
@@ -109,8 +109,8 @@ private struct ReconcilerCertificate {
     let document = try await client.certificateRoles().document
     guard !document.isEmpty, let roles = try JSONValue(parsing: document)["roles"]?.array else {
       throw CommandError(
-        "the store has no certificate roles (access rules for client certificates), so the "
-          + "new certificate would have full access",
+        "refusing to issue a certificate that would have full access to the store: "
+          + "no access rules (certificate roles) are configured",
         advice: "run 'keelson store certificate-roles apply \(cluster.rolesFile)'")
     }
     let permissions = [

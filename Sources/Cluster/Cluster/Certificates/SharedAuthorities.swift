@@ -105,8 +105,8 @@ struct SharedAuthorities: Hashable, Sendable {
       let keys = try? JSONValue(parsing: text)
     else {
       throw CommandError(
-        "cannot decrypt the CA private keys: pki/cluster.key in the cluster directory "
-          + "is not the key that encrypted them",
+        "cannot decrypt the CA private keys: this host has the wrong encryption key "
+          + "(pki/cluster.key in the cluster directory)",
         advice: "copy pki/cluster.key from another control plane host")
     }
     return keys

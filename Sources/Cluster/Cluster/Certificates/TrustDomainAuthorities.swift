@@ -24,8 +24,8 @@ struct TrustDomainAuthorities {
   init?(reading door: TrustDomain, from files: PKIDirectory) throws {
     let paths = [files.cluster.certificate(door.authority), files.cluster.key(door.authority)]
     let advice =
-      "restore the file from a backup, or delete \(door.authority).crt and "
-      + "\(door.authority).key and run 'keelson up' to create a new CA"
+      "restore \(door.authority).crt and \(door.authority).key from a backup, "
+      + "or delete both files and run 'keelson up' to create a new CA"
     guard paths.contains(where: Files.exists) else { return nil }
     var trusted = try files.certificates(door.authority, ifDamaged: advice)
     guard !trusted.isEmpty, let key = try files.key(door.authority, ifDamaged: advice) else {

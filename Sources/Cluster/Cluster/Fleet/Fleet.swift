@@ -82,8 +82,8 @@ struct Fleet {
       }
       if !onlyTelling, host.entry.host.roles.isServer, failed.count > failedBefore {
         throw CommandError(
-          "skipping the remaining hosts because the operation failed on "
-            + "\(host.name), which is a store or control plane host")
+          "failed to apply the changes to \(host.name); skipping the remaining hosts "
+            + "to protect the store and the control plane")
       }
     }
   }

@@ -63,8 +63,9 @@ extension Command {
       }
       if !values.boolean("force"), try await store.hasHeartbeat(name) {
         throw CommandError(
-          "cannot remove the host \(name): it is still running, or stopped only a few seconds ago",
-          advice: "run 'keelson reset' on that host, or use --force")
+          "cannot remove the host \(name): it sent a heartbeat in the last few seconds",
+          advice:
+            "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force")
       }
       if let host = roster[name] { try await store.remove(host) }
       say("host \(name) removed")

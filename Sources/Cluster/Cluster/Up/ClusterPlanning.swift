@@ -92,7 +92,8 @@ struct ClusterPlanning {
   private func checkWishes(against plan: ClusterPlan) throws {
     if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
       throw CommandError(
-        "--\(flag) cannot be used on an individual host of a multi-host cluster",
+        "--\(flag) is a cluster-wide option and cannot be used on an individual host "
+          + "of a multi-host cluster",
         advice: "omit the flag")
     }
     let fixed = [

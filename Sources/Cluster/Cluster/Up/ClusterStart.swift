@@ -115,8 +115,8 @@ struct ClusterStart {
       }
     } catch {
       complain(
-        "Warning: cannot update \(folder.reserveFile), which reserves space so that "
-          + "the cluster can start when the disk is full: \(error)")
+        "Warning: cannot update the reserved disk space (\(folder.reserveFile)): \(error); "
+          + "the cluster may fail to start if the disk is full")
     }
   }
 

@@ -76,7 +76,7 @@ struct ClusterStop {
     let remains = try plan.nodes.map(release)
     for failure in remains.flatMap(\.networkFailures) {
       complain(
-        "Warning: cannot remove a pod's firewall rules or IP addresses from this host: "
+        "Warning: cannot clean up the network configuration of a pod on this host: "
           + failure.message)
     }
     let failures = remains.flatMap(\.failures)

@@ -63,9 +63,9 @@ extension Command {
             "the store in \(folder.path) is part of a cluster, so it cannot be "
               + (purges ? "deleted separately" : "stopped separately"),
             advice: purges
-              ? "'keelson down --purge' deletes the whole cluster"
-              : "'keelson down' stops the whole cluster; "
-                + "'keelson store up' then starts only the store")
+              ? "to delete the whole cluster, run 'keelson down --purge'"
+              : "to stop the whole cluster, run 'keelson down'; "
+                + "to start only the store afterward, run 'keelson store up'")
         }
         let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
         try stop.run()
@@ -82,10 +82,12 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
   guard options.members ?? plan.members.count == plan.members.count,
     options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
   else {
+    let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
+    let flag = hasSameMembers ? "--quota-backend-bytes" : "--members"
+    let remedy = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
     throw CommandError(
-      "the store in \(start.folder.path) is part of a running cluster that uses a different "
-        + "--members or --quota-backend-bytes value",
-      advice: "pass these flags to 'keelson up' instead, or use another --dir for a separate store")
+      "cannot change \(flag): the store in \(start.folder.path) is part of a running cluster",
+      advice: "\(remedy), or use another --dir for a separate store")
   }
   let readiness = ClusterReadiness(plan: plan, folder: start.folder, loop: start.loop)
   for member in plan.members { try await readiness.awaitProcess(member.name) }

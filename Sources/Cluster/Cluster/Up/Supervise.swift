@@ -121,12 +121,13 @@ final class Supervise {
       let network = try ClusterPlan.read(folder)?.activeNetwork(in: folder)
       if try network?.restoreWayOut() == true {
         logger.warn(
-          "restored the missing nftables rules of the node network; "
+          "restored the missing nftables rules for outbound traffic from the nodes; "
             + "a firewall reload may have deleted them")
       }
     } catch {
       logger.warn(
-        "failed to check or restore the nftables rules of the node network", ["error": "\(error)"])
+        "failed to ensure that the nftables rules for outbound traffic from the nodes exist",
+        ["error": "\(error)"])
     }
   }
 
@@ -169,7 +170,8 @@ final class Supervise {
       try readTable()
     } catch {
       logger.error(
-        "failed to read the list of processes to run (processes.json)", ["error": error.message])
+        "failed to reload the list of cluster components; new components will not be started",
+        ["error": error.message])
     }
   }
 
@@ -262,7 +264,7 @@ final class Supervise {
     } catch {
       if error != .noProcess {
         logger.error(
-          "failed to monitor a component that was already running",
+          "failed to resume monitoring a running cluster component",
           ["process": name, "error": error])
       }
       return false

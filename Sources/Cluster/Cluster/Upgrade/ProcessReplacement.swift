@@ -23,8 +23,8 @@ struct ProcessReplacement {
     let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
     try await loop.awaiting(within: .seconds(300)) {
       CommandError(
-        "timed out after 5 minutes waiting for another operation, such as an upgrade, "
-          + "to finish restarting the components on this host",
+        "another operation, such as an upgrade, is restarting the components on this host; "
+          + "timed out after waiting 5 minutes for it to finish",
         advice: "run the command again later")
     } _: {
       try lock.tryLock() ? true : nil
@@ -79,8 +79,8 @@ struct ProcessReplacement {
       try Files.rename(folder.identity(of: row.name), to: folder.predecessor(of: row.name))
       guard try await ends(old, within: Self.handOverLimit) else {
         throw readiness.failure(
-          "the new \(row.name) did not take over the listening sockets; the old process is "
-            + "still serving",
+          "cannot replace \(row.name): the new process did not take over in time; "
+            + "the old process is still serving requests",
           of: row.name)
       }
       try Files.removeTree(folder.predecessor(of: row.name))

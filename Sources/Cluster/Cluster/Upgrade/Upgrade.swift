@@ -103,8 +103,8 @@ struct Upgrade {
         _ = try await store.closing { try await store.records() }
       } catch {
         throw CommandError(
-          "the store member at \(endpoint) is not serving requests, so the store could lose "
-            + "quorum if another member restarts: \(error)",
+          "the store member at \(endpoint) is not serving requests (\(error)); "
+            + "the store could lose quorum if another member restarts",
           advice: "start or remove that member first, or use --force to continue anyway")
       }
     }

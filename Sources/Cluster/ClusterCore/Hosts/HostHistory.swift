@@ -76,9 +76,11 @@ public struct HostHistory: Hashable, Sendable {
     case .registered, .missing: return
     case .removed: throw .init("the host \(host.name) was removed from its cluster" + advice)
     case .conflicting(let other):
+      let shared: String =
+        other.name == host.name ? "name" : (other.address == host.address ? "address" : "pod CIDR")
       throw .init(
-        "this host is not registered in the cluster, and the host \(other.name) "
-          + "(\(other.address)) has the same name, address or pod CIDR" + advice)
+        "this host is not registered in the cluster, and its \(shared) is already used by "
+          + "the host \(other.name) (\(other.address))" + advice)
     }
   }
 }

@@ -70,8 +70,8 @@ public struct HostList: Hashable, Sendable {
     if let known = self[host.name] {
       guard known.address == host.address, known.roles == host.roles else {
         throw Refusal(
-          "the name \(known.name) is already used by a host at \(known.address) with the roles "
-            + "\(known.roles): use a different --name" + Self.removal(of: known))
+          "the name \(known.name) is already used by a host at \(known.address) "
+            + "(roles: \(known.roles)): use a different --name" + Self.removal(of: known))
       }
       guard mayReplace || known.uid == uid else {
         throw Refusal("the host \(host.name) has already joined" + advice)
@@ -82,7 +82,7 @@ public struct HostList: Hashable, Sendable {
     guard mayReplace || !hasNode else {
       throw Refusal(
         "the Node \(host.name) already exists" + advice
-          + "; if the Node is unused, run 'kubectl delete node \(host.name)'")
+          + "; if the Node is no longer needed, run 'kubectl delete node \(host.name)'")
     }
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }

@@ -81,8 +81,8 @@ public struct ManifestFiles {
       if file != path, Self.kustomizations.contains(Self.name(of: file)) {
         guard skips else {
           throw ObjectFailure(
-            "error: \(file) is a kustomization file: apply its directory with -k, "
-              + "or apply only the other files with --skip-unknown-kinds")
+            "error: \(file) is a kustomization file: use -k instead of -f for its directory, "
+              + "or add --skip-unknown-kinds to skip this file")
         }
         complain("Warning: skipped: \(file)")
         continue

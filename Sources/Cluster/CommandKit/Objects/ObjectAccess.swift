@@ -145,7 +145,7 @@ public struct ObjectAccess: Sendable {
     guard let admission else {
       throw ObjectFailure(
         "error: an admission webhook or policy must check this change, but this command "
-          + "writes directly to the store; use kubectl")
+          + "bypasses the API server; use kubectl instead")
     }
     switch try await admission.ask(step) {
     case .admitted(let transaction): return transaction

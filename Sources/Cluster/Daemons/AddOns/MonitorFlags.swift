@@ -52,7 +52,7 @@ struct MonitorFlags {
   func settings() throws(BadFlag) -> MonitorSettings {
     let (folder, interval) = (values.text("data-dir"), values.duration("interval"))
     guard !folder.isEmpty else {
-      throw BadFlag("--data-dir is required: specify a directory for the samples")
+      throw BadFlag("--data-dir is required: specify the directory in which to store metrics")
     }
     guard ScrapeSettings.intervals.contains(interval) else {
       throw BadFlag("--interval: expected a duration from 1s to 24h")
@@ -114,7 +114,8 @@ struct MonitorFlags {
       return ScrapeTarget(job: job, address: address, settings: settings)
     }
     guard Set(targets.map(\.labels)).count == targets.count else {
-      throw BadFlag("--target: targets with the same host and port must have different job names")
+      throw BadFlag(
+        "--target: two targets have the same job name, host and port; rename one of the jobs")
     }
     return targets
   }

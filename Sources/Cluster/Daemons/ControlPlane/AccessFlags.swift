@@ -121,10 +121,11 @@ public struct AccessFlags {
       guard let given = names.first(where: values.isGiven) else { return nil }
       throw BadFlag("--\(given) requires both --oidc-issuer-url and --oidc-client-id")
     }
-    guard Self.isIssuer(issuer), issuer != ownIssuer else {
-      throw BadFlag(
-        "--oidc-issuer-url: expected an https URL that has no query string and differs from "
-          + "--service-account-issuer")
+    guard Self.isIssuer(issuer) else {
+      throw BadFlag("--oidc-issuer-url: expected an https URL without a query string or fragment")
+    }
+    guard issuer != ownIssuer else {
+      throw BadFlag("--oidc-issuer-url: must differ from --service-account-issuer")
     }
     var settings = OIDCSettings(issuer: issuer, clientID: clientID)
     if let pem = try file("oidc-ca-file") {

@@ -207,7 +207,7 @@ struct ComponentCommand: Sendable {
     let file = try LeaseFile(values.text("lease-file"))
     if file == nil {
       logger.warn(
-        "ignoring --lease-file because another process is using the file",
+        "ignoring --lease-file because another process has locked the file",
         ["path": values.text("lease-file")])
     }
     return file

@@ -67,9 +67,8 @@ enum SigningFlags {
       authority.hasSigned(try read("cert", values, Certificate.init(pem:)))
     {
       throw BadFlag(
-        "--\(certificate): must not be the CA that signed --cert, the client certificate for "
-          + "the store (etcd), because every issued certificate could then grant access to the "
-          + "store; use a separate CA")
+        "--\(certificate): this CA also signed the etcd client certificate (--cert), so any "
+          + "certificate that it issues could grant access to the store (etcd); use a separate CA")
     }
     return authority
   }

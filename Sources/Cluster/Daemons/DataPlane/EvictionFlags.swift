@@ -91,9 +91,8 @@ struct EvictionFlags {
       let parts = entry.split(separator: separator).map(String.init)
       guard parts.count == 2, let value = read(parts[1]) else {
         throw BadFlag(
-          "--\(flag): invalid entry \"\(entry)\": expected SIGNAL\(separator)VALUE, where SIGNAL "
-            + "is an eviction signal such as memory.available and VALUE is, for example, "
-            + examples
+          "--\(flag): invalid entry \"\(entry)\": expected SIGNAL\(separator)VALUE; "
+            + "example signal: memory.available; example values: \(examples)"
         )
       }
       guard let signal = PressureSignal(rawValue: parts[0]) else {

@@ -110,7 +110,8 @@ public struct ProxyFlags {
     // The range must contain the DNS server's address, which is the tenth.
     let services = try values.ranges("service-cidr", freeBitsMin: 4)
     guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
-      throw BadFlag("--node-ip, --cluster-cidr and --service-cidr must use the same IP families")
+      let flag = pods.map(\.family) == addresses.map(\.family) ? "service-cidr" : "cluster-cidr"
+      throw BadFlag("--\(flag) must use the same IP families as --node-ip (IPv4, IPv6 or both)")
     }
     return addresses.indices.map {
       NodeNetwork(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])

@@ -57,8 +57,8 @@ enum ExtensionProxy {
       guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), bytes.first != 0x20, bytes.last != 0x20
       else {
         throw .badRequest(
-          "cannot forward the request to the extension API server: the user attribute "
-            + "\(GoText.quoted(value)) contains a control character, or starts or ends with a space"
+          "cannot forward the request to the extension API server: \(GoText.quoted(value)) in "
+            + "the user's identity must not contain control characters or start or end with a space"
         )
       }
       fields.append(Bytes("x-remote-" + name), Bytes(value))

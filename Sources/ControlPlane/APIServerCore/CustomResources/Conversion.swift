@@ -81,7 +81,7 @@ struct Conversion: Sendable {
 
   private func response(in answer: ShellResponse) throws(APIStatus) -> JSONValue {
     guard case .called(let outcomes) = answer, let outcome = outcomes.first else {
-      throw failure("this API server is not configured to call webhooks")
+      throw failure("the API server could not call the webhook")
     }
     let body: Bytes
     do throws(UnreachableWebhook) {

@@ -79,7 +79,9 @@ extension DelegatedStep {
       let json: JSONValue
       do { json = try JSONValue(parsing: body) } catch { throw Self.malformed("\(error)") }
       guard let writer = json["writer"]?.string, let list = json["intents"]?.array else {
-        throw Self.malformed("the fields \"writer\" and \"intents\" are required")
+        throw Self.malformed(
+          json["writer"]?.string == nil
+            ? "the \"writer\" field must be a string" : "the \"intents\" field must be a list")
       }
       var registry = ObjectRegistry(writer: writer)
       registry.hasServiceAccounts = json["hasServiceAccounts"] == true
@@ -146,7 +148,7 @@ extension DelegatedStep {
     }
 
     private static func malformed(_ reason: String) -> Rejection {
-      .badRequest("invalid admission request from a reconciler: \(reason)")
+      .badRequest("invalid admission request: \(reason)")
     }
   }
 }

@@ -36,7 +36,8 @@ public struct RegistryFetch: Sendable {
 
     public var description: String {
       switch self {
-      case .manifest(let version): "manifest \(version)"
+      case .manifest(.tag(let tag)): "manifest for tag \(tag)"
+      case .manifest(.digest(let digest)): "manifest \(digest)"
       case .blob(let digest): "blob \(digest.short)"
       }
     }

@@ -265,8 +265,8 @@ public final class NodeAgent {
       }
     } catch {
       logger.warn(
-        "failed to update \(configuration.sessionPath), which shows whether the node agent is "
-          + "connected to the store", ["error": error])
+        "failed to save the node agent's connection status to \(configuration.sessionPath)",
+        ["error": error])
     }
   }
 }

@@ -48,8 +48,8 @@ public struct NodeDirectory: Sendable {
     }
     guard let runtime = RuntimeClass(rawValue: mark.filter { !$0.isWhitespace }) else {
       throw HostFailure(
-        "\(runtimePath) does not contain a valid runtime name; start the node agent with "
-          + "--runtime containers or --runtime process")
+        "cannot determine how this node runs pods: the file \(runtimePath) is invalid; "
+          + "start the node agent with --runtime containers or --runtime process")
     }
     return runtime
   }

@@ -155,7 +155,7 @@ final class ProcessRuntime {
       return [.observed(uid: uid, record, isSupervised: isSupervised)]
     } catch {
       logger.error(
-        "failed to read the state of a pod's containers from the pod directory",
+        "failed to read a pod's container statuses from disk",
         ["pod": uid, "error": error.message])
       return []
     }
@@ -209,7 +209,7 @@ final class ProcessRuntime {
       deliver([.ordered(uid: uid, orders)])
     } catch {
       logger.error(
-        "failed to write a pod's desired state to the pod directory",
+        "failed to save a pod's desired state to disk",
         ["pod": uid, "error": error.message])
       deliver([.notOrdered(uid: uid)])
     }
@@ -224,7 +224,7 @@ final class ProcessRuntime {
       try folder.write(orders)
     } catch {
       logger.error(
-        "failed to check or repair the file that contains a pod's desired state",
+        "cannot access the file that contains a pod's desired state",
         ["pod": uid, "error": error.message])
     }
   }

@@ -69,7 +69,7 @@ final class SupervisorProcesses {
       _ = try process.wait()
     } catch {
       logger.warn(
-        "failed to stop the process that starts pod supervisors (supervisor-template)",
+        "failed to stop the helper process 'keelson supervisor-template'",
         ["error": error])
     }
   }
@@ -88,7 +88,9 @@ final class SupervisorProcesses {
       let text = try Files.tail(pod.supervisorLogPath, bytes: Self.lastWordsBytesMax).text
       return text.split(byte: "\n").last.map(String.init)
     } catch {
-      logger.warn("failed to read the pod supervisor's log", ["pod": pod.uid, "error": error])
+      logger.warn(
+        "cannot determine why the process that manages a pod exited: failed to read its log",
+        ["pod": pod.uid, "error": error])
       return nil
     }
   }

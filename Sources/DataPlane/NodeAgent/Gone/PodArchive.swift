@@ -52,7 +52,9 @@ final class PodArchive {
       for uid in uids { histories[uid] = saved.removeValue(forKey: uid) }
       for uid in saved.keys { try folder.removeHistory(of: uid) }
     } catch {
-      logger.warn("failed to read the saved status history of pods", ["error": error])
+      logger.warn(
+        "failed to load pod status history from disk; 'keelson gone' output may be incomplete",
+        ["error": error])
     }
     uids.forEach(beginHistory)
     timer = loop.scheduleRepeating(every: Self.upkeepInterval) { [weak self] in

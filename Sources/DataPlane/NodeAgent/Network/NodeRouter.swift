@@ -103,7 +103,8 @@ final class NodeRouter: Sendable {
       if let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps) {
         throw HostFailure(
           "the pod CIDR \(routing.range) overlaps the host's network \(network): choose "
-            + "another range with --pod-cidr, or with 'keelson up --cluster-cidr'")
+            + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
+            + "manually, with 'keelson agent --pod-cidr'")
       }
       try trying(to: "create \(folder)") { () throws(Errno) in try Files.makeFolders(folder) }
       try SmallFile.write(routing.encoded, at: folder + "/" + routing.table)

@@ -112,7 +112,7 @@ struct ContainerRoot {
       patience: copyTimeout)
     guard run.hasSucceeded else {
       throw HostFailure(
-        "cannot copy files from the image to a volume that the image declares: \(run.complaint)")
+        "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.complaint)")
     }
   }
 

@@ -32,7 +32,7 @@ extension PodSandbox {
     let kind: Namespaces.Kind = sysctl.namespace == .ipc ? .ipc : .network
     guard sysctl.namespace != nil, let pin = kind == .ipc ? sandbox.ipc : sandbox.network else {
       throw HostFailure(
-        "cannot set sysctl \(sysctl.name): it would affect the whole host, not only the pod")
+        "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
     try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
       try Namespaces.within(kind, at: pin) { () throws(Errno) in

@@ -82,7 +82,7 @@ extension PodDirectory {
   /// means that no container has started.
   func setAside(_ name: String, logger: Logger) {
     let (file, copy) = ("\(path)/\(name)", "\(path)/\(name).damaged")
-    logger.warn("a pod's state file is damaged or missing; recreating it", ["path": file])
+    logger.warn("recreating a damaged or missing pod state file", ["path": file])
     guard Files.exists(file) else { return }
     do throws(Errno) {
       try Files.removeTree(copy)
@@ -90,7 +90,7 @@ extension PodDirectory {
       try Files.makeHardLink(copy, to: file)
     } catch {
       logger.warn(
-        "failed to back up a pod's damaged state file before replacing it",
+        "failed to keep a copy of a damaged pod state file; replacing the file anyway",
         ["path": file, "error": error])
     }
   }

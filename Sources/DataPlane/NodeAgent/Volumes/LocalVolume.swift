@@ -157,7 +157,7 @@ struct LocalVolume {
     var refusal = try image.protectWrites()
     if refusal == nil { refusal = try image.reserve(bytes: bytes) }
     if let refusal {
-      throw HostFailure("\(refusal); free some space, or move the data to a new PVC")
+      throw HostFailure("\(refusal); free disk space on the node, or move the data to a new PVC")
     }
     return try grow(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
   }
@@ -168,8 +168,9 @@ struct LocalVolume {
       try image.mount()
       guard image.hasFailed else { return }
       throw HostFailure(
-        "the volume's file system has failed, and unsynced writes may be lost; the node agent "
-          + "kills the containers that use the volume, then checks and remounts the file system")
+        "the volume's file system has failed, and recent writes may be lost; the containers "
+          + "that use the volume will be killed, and the volume will be checked and remounted "
+          + "automatically")
     } catch {
       try unmount()
       for pod in try node.pods() { try VolumeDirectories(pod).release(hostPath: data) }

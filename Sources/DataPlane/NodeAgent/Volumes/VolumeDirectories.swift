@@ -107,8 +107,8 @@ struct VolumeDirectories: Sendable {
       }
     } catch {
       throw HostFailure(
-        "the volume's file system has failed, and the containers that use it in the pod with "
-          + "UID \(pod.uid) cannot be stopped: \(error)")
+        "the volume's file system has failed; cannot stop the containers that use the volume "
+          + "(pod UID \(pod.uid)): \(error)")
     }
   }
 

@@ -80,7 +80,8 @@ struct VolumeImage {
     // The exit codes below 4 mean that no error is left.
     guard try Self.attempt("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
     throw HostFailure(
-      "the volume's file system needs manual repair: back up \(file), and run 'e2fsck -f' on it")
+      "the volume's file system needs manual repair: on the node, back up the file \(file), "
+        + "then run 'e2fsck -f \(file)'")
   }
 
   func unmount() throws(HostFailure) {
@@ -139,8 +140,8 @@ struct VolumeImage {
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
     throw HostFailure(
-      "not enough disk space to copy \(file), which is required to expand the volume: "
-        + "\((needed >> 20) + 1) MiB must be free on the node")
+      "cannot expand the volume: not enough disk space to copy its data (\(file)); "
+        + "the node needs \((needed >> 20) + 1) MiB of free space")
   }
 
   func remove() throws(HostFailure) {

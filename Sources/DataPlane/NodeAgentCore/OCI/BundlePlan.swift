@@ -54,9 +54,10 @@ public struct BundlePlan: Sendable {
     if security.seccomp == .localhost(SeccompProfile.buildsName),
       sandbox.users == nil || !security.capabilities.holds("SETUID")
     {
-      throw HostFailure(
-        "the seccomp profile \(SeccompProfile.buildsName) requires hostUsers: false and the "
-          + "SETUID capability")
+      let missing =
+        sandbox.users == nil
+        ? "hostUsers: false in the pod spec" : "SETUID in securityContext.capabilities.add"
+      throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
     }
     let usual = [
       EnvironmentVariable("PATH", Self.usualPath),

@@ -61,7 +61,7 @@ public final class DNSServer {
     }
     if port?.servesTCP == false {
       logger.warn(
-        "serving DNS over UDP only, not TCP: "
+        "cannot serve DNS over TCP; serving UDP only: "
           + "\(DNSStartError.listening(settings.address, .addressInUse))"
       )
     }
@@ -103,7 +103,7 @@ public final class DNSServer {
     take(.upstreamsChanged(names))
     if names.isEmpty {
       return logger.warn(
-        "no upstream DNS server is configured, so external names will not resolve; "
+        "cannot resolve external names because no upstream DNS server is configured; "
           + "specify a server with --forward")
     }
     logger.info(

@@ -80,7 +80,7 @@ public final class IngressServer {
   }
 
   private func noteEnd() {
-    logger.warn("the Ingress proxy (haproxy) exited; restarting it")
+    logger.warn("restarting the Ingress proxy (haproxy) because it exited")
     driver.forgetProcess()
     host.take(.ended)
   }

@@ -64,7 +64,7 @@ final class AnnouncerShell {
   /// A node that reports no links is passed over, so that others get its addresses.
   private func withdraw(after error: Errno) {
     logger.error(
-      "this node cannot announce load balancer IPs because a socket failed to open; retrying",
+      "cannot announce load balancer IPs from this node: failed to open a socket; retrying",
       ["error": error])
     host.take(.links([]))
     readLinksLater()

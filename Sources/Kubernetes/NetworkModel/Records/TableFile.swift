@@ -24,10 +24,13 @@ public enum TableFile {
         return Mistake(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
       }
       guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
-        throw mistake(
-          "the object must be a Service, Node or EndpointSlice, and must have a name; "
-            + "an EndpointSlice must also have the label "
-            + EndpointsRecord.serviceLabel)
+        guard ["Service", "Node", "EndpointSlice"].contains(kind) else {
+          throw mistake("the kind must be Service, Node or EndpointSlice")
+        }
+        guard json["metadata"]?["name"]?.nonEmptyString != nil else {
+          throw mistake("metadata.name is required")
+        }
+        throw mistake("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
       }
       if let problem = problem(of: json, readAs: record) { throw mistake(problem) }
       guard keys.insert(record.key).inserted else { throw mistake("duplicate object") }

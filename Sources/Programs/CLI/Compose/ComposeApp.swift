@@ -19,7 +19,7 @@ extension Command {
       default:
         complain(
           "--\(name) cannot be used because the directory has a Compose file; "
-            + "configure this setting in \(file), or use --file to build from a Dockerfile instead")
+            + "set the equivalent option in \(file), or pass --file Dockerfile to ignore \(file)")
         return 2
       }
     }

@@ -65,8 +65,9 @@ extension ComposeRun {
     let name = values.givenText("exit-code-from")
     guard name != nil || values.boolean("abort-on-container-exit") else { return [] }
     guard isAttached else {
-      throw BadFlag(
-        "-d and --wait cannot be combined with --abort-on-container-exit or --exit-code-from")
+      let detachFlag = values.boolean("detach") ? "--detach (-d)" : "--wait"
+      let exitFlag = name == nil ? "--abort-on-container-exit" : "--exit-code-from"
+      throw BadFlag("\(detachFlag) cannot be combined with \(exitFlag)")
     }
     guard let name else { return project.services.filter { !project.awaitsCompletion(of: $0) } }
     guard let service = project.service(named: name), service.replicas > 0 else {

@@ -70,8 +70,8 @@ private struct DemoRun: Sendable {
       try buildImage(in: folder)
     } else if demonstration.needsContainers {
       throw CommandError(
-        "demo \(demonstration.name) requires containers, but this cluster runs pods directly "
-          + "on the host",
+        "demo \(demonstration.name) requires containers, but this cluster runs pods as "
+          + "host processes (--runtime process)",
         advice: "run as root: apt-get install runc nftables && keelson up --runtime containers")
     }
     return Stage(for: demonstration, on: nodes, client: client) { line in

@@ -84,8 +84,8 @@ struct AgentAccess: Sendable {
     }
     guard !files.contains(where: \.isEmpty) else {
       throw ObjectFailure(
-        "error: querying node agents requires the API server's client certificate.\nRun "
-          + "this command on a control plane host, or set "
+        "error: cannot connect to the nodes without the API server's kubelet client "
+          + "certificate.\nRun this command on a control plane host, or set "
           + "--kubelet-certificate-authority,\n--kubelet-client-certificate and "
           + "--kubelet-client-key."
       )

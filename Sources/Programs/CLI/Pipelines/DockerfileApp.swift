@@ -57,8 +57,9 @@ struct DockerfileApp {
     try await checkObjects()
     if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
       complain(
-        "warning: \(recipe.dockerfile) declares a VOLUME, but its data is lost at every restart; "
-          + "for persistent storage, add a compose.yaml file with a service that has `build: .`")
+        "warning: \(recipe.dockerfile) declares a VOLUME, but data in that volume "
+          + "is lost at every restart; for persistent storage, define the application in a "
+          + "compose.yaml file (with `build: .`) and run this command again")
     }
     try await values.enableBuilds(for: client, loop: loop)
     let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {

@@ -59,8 +59,9 @@ struct Releases {
     let releases = try await named(name)
     guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
       throw CommandError(
-        "\(name) is not waiting for approval",
-        advice: releases.last?.status.message ?? "run 'keelson pipeline logs \(name)'")
+        "nothing to approve: \(name) is not waiting for approval",
+        advice: releases.last?.status.message
+          ?? "check its progress with: keelson pipeline logs \(name)")
     }
     try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
     return release

@@ -19,7 +19,8 @@ struct RolloutSession {
   private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]
   private static let answerTimeMax = Duration.seconds(15)
   private static let silence = CommandError(
-    "the rollout controller is not responding", advice: "check it with: keelson addon list rollouts"
+    "the rollout controller is not responding",
+    advice: "check the status of the rollouts add-on with: keelson addon list rollouts"
   )
 
   /// The operands are a name, which may follow its kind as with kubectl.

@@ -19,7 +19,7 @@ extension Affiliation {
     switch (stored, kept) {
     case (.failure(.corrupt), .success(let affiliation?)):
       logger.error(
-        "the file that stores this member's ID is damaged; repairing it automatically",
+        "automatically repairing the damaged member ID file",
         ["file": directory + "/member"])
       do throws(DiskError) {
         // `disk` keeps the file open, so it would not see a replacement.
@@ -54,8 +54,7 @@ extension Affiliation {
     let found = Result { () throws(Errno) in try Files.read(path) }
     guard let content = files[name], found != .success(content) else { return }
     logger.error(
-      "a file that stores this member's ID or member list is damaged or missing; "
-        + "repairing it automatically", ["file": path])
+      "automatically repairing a damaged or missing membership file", ["file": path])
     do throws(Errno) {
       try Files.replace(path, with: content)
     } catch {

@@ -49,7 +49,8 @@ final class StartupRepair {
       return .restart
     }
     logger.error(
-      "alarm CORRUPT: \(StartError.text(of: damage, directory)) Repairing from the other members.")
+      "alarm CORRUPT: \(StartError.text(of: damage, directory)) "
+        + "Automatically repairing this member with data from the other members.")
     if damage.damagedPart == .checkpoint {
       copyCheckpoint()
       if isRemoved { throw .damagedAndRemoved(directory) }
@@ -115,7 +116,7 @@ final class StartupRepair {
         setup, movingTo: archive, disk: disk, salt: Machine.randomWord())
       affiliation.roster = kept.roster
       logger.warn(
-        "discarded the damaged part of the write-ahead log; all writes after the damage are lost",
+        "discarded the write-ahead log from the damaged record onward; all later writes are lost",
         ["last-revision-kept": kept.revision, "moved-to": "\(directory)/\(archive.text)"])
     } catch {
       throw .member(error, directory: directory)

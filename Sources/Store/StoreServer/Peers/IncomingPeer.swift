@@ -29,7 +29,8 @@ final class IncomingPeer: ChannelDelegate {
     let limit = settings.handshakeTimeout + PeerTransport.Bounds.helloTimeout
     timer = transport.loop.schedule(after: limit) { [self] in
       timer = nil
-      transport.logger.warn("peer connection timed out before the handshake", ["address": address])
+      transport.logger.warn(
+        "timed out waiting for the handshake on an incoming peer connection", ["address": address])
       opened.abort()
     }
   }
@@ -99,7 +100,8 @@ final class IncomingPeer: ChannelDelegate {
     cancelTimer()
     if peer == nil, case .tls(let error) = reason {
       transport.logger.warn(
-        "TLS failed on the peer port", ["address": channel.peerAddress, "error": "\(error)"])
+        "failed to establish TLS on the peer port",
+        ["address": channel.peerAddress, "error": "\(error)"])
     }
     self.channel = nil
     transport.ended(number)

@@ -77,7 +77,8 @@ final class OutgoingPeer: ChannelDelegate {
     }
     guard channel.unsentCount + count <= PeerTransport.Bounds.queueBytesMax else {
       if !isDropping {
-        transport.logger.warn("peer is too slow; dropping messages", ["peer": name])
+        transport.logger.warn(
+          "dropping messages to a peer that is receiving them too slowly", ["peer": name])
       }
       isDropping = true
       return

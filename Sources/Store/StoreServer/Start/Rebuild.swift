@@ -29,8 +29,8 @@ struct Rebuild {
     // A last survivor is better than none, however old.
     if !Rescue.isDue(configuration) {
       logger.warn(
-        "this member's data is outdated or damaged; requesting a new member ID so that "
-          + "it can rejoin the cluster and copy the data from the other members")
+        "cannot use this member's existing data (outdated or damaged); requesting a new "
+          + "member ID to rejoin the cluster and copy the data from the other members")
       let admission = Admission(configuration: configuration, predecessor: refused)
       successor = try admission.decide(settings, loop: loop)
     }
@@ -39,9 +39,8 @@ struct Rebuild {
         let former = try FormerData.putAside(in: folder, before: "rebuild", keeping: Self.marker)
       {
         logger.warn(
-          "this member's data was outdated or damaged, so it is rejoining the cluster with a "
-            + "new member ID and copying the data from the other members; the old data was "
-            + "moved to a directory that you can delete",
+          "rejoining the cluster with a new member ID and copying the data from the other "
+            + "members; the unusable old data was moved to a directory that you can delete",
           ["folder": former])
       }
       try Files.remove("\(folder)/\(Self.marker)")

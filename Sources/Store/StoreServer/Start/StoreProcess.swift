@@ -33,13 +33,13 @@ public enum StoreProcess {
 
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
-    let path = try system("cannot restart the store process automatically") { () throws(Errno) in
+    let path = try system("cannot re-execute the keelson binary") { () throws(Errno) in
       try Machine.executablePath()
     }
     // An upgrade may have deleted the file since the process started.
     let program = Files.exists(path) ? path : "/proc/self/exe"
     throw .system(
-      "cannot restart the store process automatically", Process.become([program] + arguments))
+      "cannot re-execute the keelson binary", Process.become([program] + arguments))
   }
 
   /// How long the end of the process waits for a reader of its log.

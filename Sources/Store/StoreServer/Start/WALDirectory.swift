@@ -40,7 +40,7 @@ struct WALDirectory: Equatable, Sendable {
     }
     if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), formerLink == nil {
       logger.warn(
-        "ETCD_WAL_DIR is ignored because this member already has a write-ahead log in its "
+        "ignoring ETCD_WAL_DIR because this member already has a write-ahead log in its "
           + "data directory; to move the log, start the member once with --wal-dir")
       return nil
     }

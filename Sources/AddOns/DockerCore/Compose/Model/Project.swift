@@ -75,8 +75,8 @@ public struct Project: Sendable {
     added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
     if let twin = services.first(where: { $0.objectName == added.objectName }) {
       throw field.refusal(
-        "this service and service \(twin.name) would both have the Kubernetes name "
-          + "\(added.objectName); rename one of them"
+        "conflicts with service \(twin.name): both names convert to the Kubernetes name "
+          + "\(added.objectName); rename one of the services"
       )
     }
     services.append(added)

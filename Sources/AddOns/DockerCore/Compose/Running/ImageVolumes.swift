@@ -109,8 +109,8 @@ public struct ImageVolumes: Sendable {
   private mutating func checkPodNames(of service: Service) throws(Finding) {
     guard service.objectName.utf8.count <= Self.indexedNameBytesMax else {
       throw service.field.refusal(
-        "a replicated service with anonymous volumes needs a name of at most "
-          + "\(Self.indexedNameBytesMax) characters; rename the service")
+        "the service name is too long; use at most \(Self.indexedNameBytesMax) characters "
+          + "for a service that has multiple replicas and anonymous volumes")
     }
     guard let field = service.field["hostname"] else { return }
     warnings.append(

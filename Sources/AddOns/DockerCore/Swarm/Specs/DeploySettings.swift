@@ -46,7 +46,7 @@ struct DeploySettings {
     if try mode.text().hasSuffix("-job") { throw mode.unsupported(Self.jobAdvice) }
     guard try mode.choice(of: "replicated", "global") == "global" else { return }
     if let replicas = service.field["deploy"]?["replicas"] {
-      throw replicas.refusal("can only be used with replicated mode")
+      throw replicas.refusal("can only be used with replicated mode, but this service is global")
     }
     if let mount = service.mounts.first(where: { $0.volume != nil }) {
       throw mode.unsupported(

@@ -99,8 +99,8 @@ extension Framework {
     }
     guard tasks.count < OfferLimits.tasksMax else {
       throw CallError(
-        "a framework can have at most \(OfferLimits.tasksMax) tasks; "
-          + "acknowledge the status updates of terminated tasks")
+        "the framework has reached the limit of \(OfferLimits.tasksMax) tasks; "
+          + "terminated tasks count until you acknowledge their status updates")
     }
     return spec
   }

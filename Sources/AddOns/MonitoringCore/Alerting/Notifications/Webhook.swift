@@ -28,7 +28,7 @@ public struct Webhook: Sendable {
     let url = field["url"].text
     guard field["urlSecret"].isPresent || url.hasPrefix("http://") || url.hasPrefix("https://")
     else {
-      throw field["url"].error("must begin with http:// or https://, unless urlSecret is set")
+      throw field["url"].error("expected an http:// or https:// URL; set either url or urlSecret")
     }
     let options = [
       "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects",

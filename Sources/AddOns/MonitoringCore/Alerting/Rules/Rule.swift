@@ -76,7 +76,7 @@ struct Rule: Sendable {
   private static func checkRecording(_ rule: JSONField) throws(JSONFieldError) {
     guard Labels.isPlain(name: rule["record"].text, allowsColons: true) else {
       throw rule["record"].error(
-        "is not a valid metric name; use letters, digits, underscores and colons")
+        "the value is not a valid metric name; use letters, digits, underscores and colons")
     }
     for name in ["for", "keep_firing_for", "annotations"] where rule[name].isPresent {
       throw rule[name].error("is only allowed in alerting rules")

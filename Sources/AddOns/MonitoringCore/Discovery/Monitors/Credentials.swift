@@ -61,9 +61,10 @@ struct Credentials {
     // Both go into the request's header, where a line break would begin a request of its own.
     let inHeader = serverName + (settings.authorization ?? "")
     guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
+      let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
+      let field = isNameValid ? "the authorization token" : "tlsConfig.serverName"
       throw Objection(
-        "the authorization token or tlsConfig.serverName contains a line break "
-          + "or another character that is not printable ASCII")
+        "\(field) contains a line break or another invalid character; use only printable ASCII")
     }
     if let authority = try value(.authority) { settings.tls.trust = .pem(authority) }
     if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true { settings.tls.trust = .anybody }
@@ -100,7 +101,7 @@ struct Credentials {
         "\(reference.kind) \(reference.name) not found in namespace \(reference.namespace)")
     }
     guard let text = object.json["data"]?[reference.key]?.string else {
-      throw Objection("the \(reference.kind) \(reference.name) has no key \(reference.key)")
+      throw Objection("key \"\(reference.key)\" not found in \(reference.kind) \(reference.name)")
     }
     return reference.kind == "Secret" ? Base64.decode(text) : Bytes(text)
   }

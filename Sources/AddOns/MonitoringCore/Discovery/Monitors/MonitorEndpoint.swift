@@ -32,7 +32,8 @@ struct MonitorEndpoint {
     let all = try selected(from: candidates.objects(role)).flatMap { candidates.of($0, as: role) }
     let chosen = all.filter(hasPort)
     guard all.isEmpty || !chosen.isEmpty else {
-      throw Objection("no selected \(role.kind) declares the port \(portName)")
+      throw Objection(
+        "port \"\(portName)\" not found in any \(role.kind) that matches the selector")
     }
     let targets = try chosen.map { candidate throws(Objection) in
       try template.target(for: candidate, labels: labels(of: candidate))

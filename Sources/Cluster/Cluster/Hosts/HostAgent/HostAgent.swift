@@ -165,13 +165,14 @@ actor HostAgent: LoopActor {
       try history.save(in: folder)
     } catch let failure as CommandError {
       logger.warn(
-        "failed to save the list of current and removed hosts in pki/host-history.json",
+        "failed to save the cluster's host list to pki/host-history.json",
         ["error": failure.message])
     }
     do {
       let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
       if try await registration.ensure(in: records, store) {
-        logger.warn("registered this host again because the store had no record of it")
+        logger.warn(
+          "registered this host again because it was missing from the cluster's host list")
         return known
       }
     } catch let rejected as HostRegistration.Rejected {

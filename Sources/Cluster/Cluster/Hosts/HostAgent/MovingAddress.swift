@@ -149,7 +149,12 @@ final class MovingAddress {
       lastComplaint = nil
     } catch {
       if error != lastComplaint {
-        logger.error("failed to acquire or release the API virtual IP", ["error": error])
+        if election.holds {
+          logger.error("failed to add the API server's virtual IP to this host", ["error": error])
+        } else {
+          logger.error(
+            "failed to remove the API server's virtual IP from this host", ["error": error])
+        }
       }
       lastComplaint = error
     }

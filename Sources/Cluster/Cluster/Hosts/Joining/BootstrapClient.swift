@@ -145,7 +145,7 @@ struct BootstrapClient {
     } catch {
       throw CommandError(
         "cannot load this host's certificates: \(error)",
-        advice: "run 'keelson reset --force', then join again")
+        advice: "run 'keelson reset --force' on this host, then rejoin with 'keelson join'")
     }
     var failures: [String] = []
     for registrar in plan.others(with: .controlPlane).shuffled() {

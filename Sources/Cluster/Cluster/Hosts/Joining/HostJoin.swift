@@ -127,7 +127,7 @@ struct HostJoin {
     let key = ObjectKey(.node, name: name)
     try await loop.awaiting(within: .seconds(20)) {
       CommandError(
-        "timed out waiting for a controller manager to register the Node \(name)",
+        "timed out waiting for the Node \(name) to be registered",
         advice: "run 'keelson up' on this host to finish the setup")
     } _: { () -> Bool? in
       let view = try await access.view(of: [key])

@@ -75,8 +75,9 @@ public struct Inventory: Sendable {
     let host = Host(name: name, address: address, roles: roles)
     if let objection = host.objection { throw field.error(objection) }
     if let other = entries.first(where: { $0.host.name == name || $0.host.address == address }) {
+      let duplicate = other.host.name == name ? "name" : "address"
       throw field.error(
-        "duplicate name or address: already used by \(other.host.name) at \(other.host.address)")
+        "duplicate \(duplicate): already used by \(other.host.name) at \(other.host.address)")
     }
     let destination = try field["ssh"].scalar() ?? "\(address)"
     if let other = entries.first(where: { $0.destination == destination }) {
@@ -102,7 +103,7 @@ public struct Inventory: Sendable {
     for name in try cluster.keys() {
       let flag = cluster[name]
       if Self.flagsOfOneHost.contains(name) {
-        throw flag.error("is not a cluster-wide setting; remove it from the cluster section")
+        throw flag.error("not a cluster-wide setting; remove it from the cluster section")
       }
       for item in flag.value.array == nil ? [flag] : flag.elements {
         if let text = try item.scalar() { clusterFlags.append("--\(name)=\(text)") }

@@ -69,7 +69,8 @@ final class ClusterRoutes {
     .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
     let ranges = RangePlan(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
     if let objection = ranges.objection(hostNetworks: foreign) {
-      throw ProxyFailure("\(objection): choose another --cluster-cidr or --service-cidr")
+      throw ProxyFailure(
+        "\(objection): choose another range (--cluster-cidr for pods, --service-cidr for Services)")
     }
   }
 
