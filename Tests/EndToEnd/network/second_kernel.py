@@ -7,6 +7,8 @@
 With --own-time before the command, the guest's clock counts a nanosecond for each instruction. The
 guest then seems to itself a fast machine, which the time limits within a whole cluster need.
 
+With --apparmor after that, the guest has AppArmor enabled and apparmor_parser in its PATH.
+
 QEMU emulates a machine without a network device. The guest sees this machine's files read-only,
 under an overlay in its memory, so it finds the same programs and leaves nothing behind.
 """
@@ -33,7 +35,7 @@ INIT = HERE / "second-kernel-init"
 SECONDS_MAX = 1800
 BOOT_MODULES = ("virtio_pci", "9pnet_virtio", "9p", "overlay")
 # A busy host spoils the calibration of the TSC, and the boot then hangs. The HPET counts real time.
-KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off apparmor=0 audit=0 nowatchdog "
+KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog "
                 "random.trust_cpu=on cryptomgr.notests tsc=unstable clocksource=hpet "
                 "no_timer_check rcupdate.rcu_cpu_stall_timeout=300")
 
@@ -89,7 +91,13 @@ def initrd(root, busybox, modules):
                           check=True, capture_output=True).stdout
 
 
-def run(command, booted_root=None, own_time=False):
+def fetch_apparmor(folder):
+    """Unpacks the package, because installing it would enable a service on this machine."""
+    subprocess.run(["apt-get", "-qq", "download", "apparmor"], cwd=folder, check=True)
+    subprocess.run(["dpkg-deb", "--extract", next(Path(folder).glob("*.deb")), folder], check=True)
+
+
+def run(command, booted_root=None, own_time=False, apparmor=False):
     """Returns the command's exit code. Of the environment, it gets PATH and KEELSON*.
 
     With `booted_root` the guest sees that folder in place of this machine's files, and the command
@@ -99,6 +107,10 @@ def run(command, booted_root=None, own_time=False):
                    if name == "PATH" or name.startswith("KEELSON")]
     # The guest is about fifteen times slower, and its clock runs on while QEMU waits for a core.
     environment.append("LAB_DEADLINE_SECONDS=300")
+    if apparmor and not booted_root:
+        tools = supplies.cached("apparmor", fetch_apparmor)
+        environment.append(f"PATH={os.environ['PATH']}:{tools}/sbin:{tools}/usr/sbin")
+        command = ["sh", "-c", 'mount -t securityfs none /sys/kernel/security && exec "$@"', "-", *command]
     with tempfile.TemporaryDirectory() as scratch:
         job = Path(scratch)
         place = "/" if booted_root else os.getcwd()
@@ -109,7 +121,7 @@ def run(command, booted_root=None, own_time=False):
         subprocess.run(
             [qemu, "-no-user-config", "-nodefaults", "-no-reboot", "-display", "none", "-m", "4096",
              "-accel", "tcg", "-cpu", "max,la57=off", "-kernel", f"{folder}/vmlinux",
-             "-initrd", f"{folder}/initrd", "-append", KERNEL_FLAGS,
+             "-initrd", f"{folder}/initrd", "-append", f"{KERNEL_FLAGS} apparmor={int(apparmor)}",
              *(["-icount", "shift=0"] if own_time else []),
              "-serial", f"file:{job}/console", "-serial", "stdio",
              "-virtfs", f"{share}host,readonly=on,path={booted_root or '/'}",
@@ -128,4 +140,6 @@ if __name__ == "__main__":
     kernel()
     has_own_time = sys.argv[1:2] == ["--own-time"]
     words = sys.argv[2 if has_own_time else 1:]
-    sys.exit(run(words, own_time=has_own_time) if words else 0)
+    has_apparmor = words[:1] == ["--apparmor"]
+    words = words[1 if has_apparmor else 0:]
+    sys.exit(run(words, own_time=has_own_time, apparmor=has_apparmor) if words else 0)
