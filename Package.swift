@@ -236,7 +236,7 @@ let table = [
       "StoreServer", "StoreClient", "Objects", "NetworkModel", "KubeClient", "ReconcilerKit",
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
-      "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
+      "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
     ]),
   Row("ClusterCore", "Cluster", .pure, ["Base", "JSON"]),
   Row(

@@ -50,4 +50,12 @@ import Testing
     let gone = (0..<4).map { _ in catalog.evict(idleTimes: seconds.mapValues { .seconds($0) })?.id }
     #expect(gone == [digest(4), digest(5), digest(3), nil])
   }
+
+  @Test func `an image in use is kept even without a minimum idle time`() {
+    var catalog = catalog(image(1, "held"), image(2, "new"))
+    var policy = ImageCollectionPolicy()
+    policy.idleTimeMin = .zero
+    let gone = (0..<2).map { _ in catalog.evict(idleTimes: [digest(2): .zero], policy: policy)?.id }
+    #expect(gone == [digest(2), nil])
+  }
 }

@@ -64,6 +64,7 @@ import Testing
     let table: [(JSONValue, UInt64)] = [
       (["add": ["ALL"], "drop": ["CHOWN"]], 0x1ff_ffff_fffe),
       (["add": ["cap_bpf", "ALL"], "drop": ["all"]], 1 << 39),
+      (["drop": ["CAP_ALL"]], 0),
       (["add": ["CHOWN"], "drop": ["CHOWN"]], 0xa804_25fa),
     ]
     for (lists, bits) in table {
@@ -107,11 +108,10 @@ import Testing
 
   @Test func `labels are enforced or refused where the host has them`() throws {
     var labelling = host
-    labelling.modules = SecurityModules(hasAppArmor: true, hasSELinux: true)
+    labelling.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
     let armored: JSONValue = ["appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]]
     let process = try plan(armored, on: labelling).process()
     #expect(process.json(["sh"], isTerminal: false)["apparmorProfile"] == "p")
-    #expect(!process.allowsDirectEntry)
     #expect(try ContainerProcess(decoding: process.encoded) == process)
     #expect(throws: HostFailure.self) { try plan(armored).process() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]

@@ -71,7 +71,6 @@ import Testing
 
   @Test(arguments: [
     (#""resourceClaims":[{"name":"gpu"}],"#, "", "spec.resourceClaims"),
-    (#""runtimeClassName":"gvisor","#, "", "spec.runtimeClassName"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
   func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {
@@ -79,6 +78,13 @@ import Testing
     put(&harness, #""image":"web:1""# + more, spec: spec)
     #expect(try waiting(harness, "message") == "this node does not support " + field)
     #expect(harness.running("u1") == 0)
+  }
+
+  @Test func `an unknown runtime handler is refused before any start`() throws {
+    var harness = harness()
+    put(&harness, spec: #""runtimeClassName":"gvisor","#)
+    #expect(try waiting(harness, "message")?.hasPrefix(#"no runtime for "gvisor""#) == true)
+    #expect(harness.node.orders("u1")?["main"] == nil)
   }
 
   @Test func `a profile that the host cannot enforce is refused before any start`() throws {

@@ -24,15 +24,19 @@ extension ImageDirectory {
 
   /// Removes temporary files and, if the disk is too full, the least recently used images.
   /// Returns the removed images. An urgent collection removes all unused images.
-  func collectGarbage(isUrgent: Bool) throws(ImageError) -> [StoredImage] {
+  func collectGarbage(
+    isUrgent: Bool, policy: ImageCollectionPolicy
+  ) throws(ImageError) -> [StoredImage] {
     guard Files.exists(work) else { return [] }
     return try trying(to: "garbage collect images") {
-      let isTooFull = try isUrgent || diskUsePercent() >= ImageCatalog.diskUsePercent.upper
+      let isTooFull = try isUrgent || policy.starts(atUsedPercent: diskUsePercent())
       _ = try locked(holders)
       try sweep(sparing: isTooFull ? nil : Self.leftoverAgeMax)
       var evicted: [StoredImage] = []
-      while isTooFull, try isUrgent || diskUsePercent() > ImageCatalog.diskUsePercent.lower,
-        let image = try updateCatalog({ try $0.evict(idleTimes: idleTimes(of: $0.images)) })
+      while isTooFull, try isUrgent || policy.continues(atUsedPercent: diskUsePercent()),
+        let image = try updateCatalog({
+          try $0.evict(idleTimes: idleTimes(of: $0.images), policy: policy)
+        })
       {
         evicted.append(image)
         try sweep()

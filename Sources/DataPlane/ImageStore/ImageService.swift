@@ -20,6 +20,7 @@ public final class ImageService {
   private let collector: WorkerPool
   /// Requests that differ at most in the spelling of the name, or in policy, share one pull.
   private var pulls: [Pull: [Client]] = [:]
+  public var collectionPolicy = ImageCollectionPolicy()
   private var isCollecting = false
   private var isClosed = false
   /// Returns the node's credentials for an image. It runs on a pull thread, and may block.
@@ -94,8 +95,8 @@ public final class ImageService {
   }
 
   private func collectGarbage(isUrgent: Bool, completion: @escaping () -> Void) {
-    offload(to: collector) { [folder] in
-      try folder.collectGarbage(isUrgent: isUrgent)
+    offload(to: collector) { [folder, collectionPolicy] in
+      try folder.collectGarbage(isUrgent: isUrgent, policy: collectionPolicy)
     } completion: { [self] outcome in
       defer { completion() }
       switch outcome {

@@ -5,10 +5,6 @@ import JSON
 public struct ImageCatalog: Equatable, Sendable {
   public private(set) var images: [StoredImage] = []
 
-  /// Garbage is collected from the upper mark of disk use down to the lower one, as by a kubelet.
-  public static let diskUsePercent = (upper: 85.0, lower: 80.0)
-  /// An image stays at least this long after its last use, which gives its pod time to hold it.
-  static let idleTimeMin = Duration.seconds(120)
   /// Secrets that rotate would otherwise pile up.
   private static let fingerprintsMax = 64
   private static let format: JSONValue = 1
@@ -77,12 +73,15 @@ public struct ImageCatalog: Equatable, Sendable {
     images.removeAll(where: doomed.contains)
   }
 
-  /// Removes the image that has been idle longest, and answers nil where none may go. `idleTimes`
-  /// has the ids of those that no pod holds. An imported image stays as long as it has a tag.
-  public mutating func evict(idleTimes: [ContentDigest: Duration]) -> StoredImage? {
+  /// Removes the least recently used image, and returns nil if none can be removed. `idleTimes` has
+  /// the IDs of the images that no pod uses. An imported image is kept as long as it has a tag.
+  public mutating func evict(
+    idleTimes: [ContentDigest: Duration], policy: ImageCollectionPolicy = ImageCollectionPolicy()
+  ) -> StoredImage? {
     func idleTime(_ image: StoredImage) -> Duration { idleTimes[image.id] ?? .zero }
     let candidates = images.filter {
-      idleTime($0) >= Self.idleTimeMin && (!$0.isImported || $0.tags.isEmpty)
+      idleTimes[$0.id] != nil && idleTime($0) >= policy.idleTimeMin
+        && (!$0.isImported || $0.tags.isEmpty)
     }
     let oldest = candidates.max { idleTime($0) < idleTime($1) }
     images.removeAll { $0 == oldest }

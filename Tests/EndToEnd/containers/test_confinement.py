@@ -225,6 +225,9 @@ class Security(Reporting):
         self.expect_refusal("root", "container has runAsNonRoot and image will run as root")
         self.expect_refusal("refused", "/etc/passwd in the image must be a regular file", "piped")
         self.expect_refusal("refused", "seccomp/lost.json: No such file", "lost")
+        # confined_node.py covers hosts that have AppArmor.
+        if os.path.exists(flag := "/sys/module/apparmor/parameters/enabled") and read(flag) == "Y\n":
+            return
         self.expect_refusal("refused", "securityContext.appArmorProfile", "armored")
         self.assertEqual(lab.status(self.get("refused"), "armored")["state"]["waiting"]["reason"],
                          "CreateContainerConfigError")
@@ -261,6 +264,8 @@ class Resources(lab.Case):
         home = f"/sys/fs/cgroup/{'' if IS_V2 else name.split('.')[0]}/keelson"
         uid = self.get(pod)["metadata"]["uid"]
         [folder] = [folder for folder in os.listdir(home) if uid in folder]
+        if group:
+            [group] = [each for each in os.listdir(f"{home}/{folder}") if each.startswith(f"{group}-")]
         return f"{home}/{folder}/{group}/{name}"
 
     def first_process(self, pod):

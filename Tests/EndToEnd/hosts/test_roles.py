@@ -18,6 +18,17 @@ class Apart(machines.Case):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.run("keelson up"), self.hosts))
 
+    @lab.slow(8)
+    def test_a_joining_host_inherits_agent_flags_except_labels_and_taints(self):
+        self.first.run("keelson init --runtime process --agent-flag max-pods=20 --agent-flag kube-reserved=cpu=100m"
+                       " --agent-flag node-labels=first=yes --agent-flag register-with-taints=first:NoSchedule")
+        self.node.run(self.first.run("keelson token create").strip() + " --agent-flag max-pods=30")
+        self.await_ready(self.first, [self.first, self.node])
+        fields = "{.status.capacity.pods} {.metadata.labels.first} {.spec.taints[?(@.key=='first')].effect}"
+        for name, expected in {"first": ["20", "yes", "NoSchedule"], "node": ["30"]}.items():
+            self.assertEqual(self.first.kubectl("get", "node", name, f"-ojsonpath={fields}").split(), expected)
+        self.assertRegex(self.first.kubectl("get", "node", "node", "-ojsonpath={.status.allocatable.cpu}"), "900m$")
+
     @lab.slow(20)
     def test_a_cluster_that_was_off_for_two_years_comes_back_without_the_node_that_was_deleted(self):
         lab.need("faketime", "faketime")

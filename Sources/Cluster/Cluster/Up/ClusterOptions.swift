@@ -180,8 +180,8 @@ struct ClusterOptions {
     try certificates.apply(to: &plan.certificateTerms)
   }
 
-  /// Checks the flags now, since an agent that refuses them would only be started again and again.
-  private static func agentFlags(_ texts: [String]) throws -> [String] {
+  /// Validates the flags now, because a node agent that rejects them would restart in a loop.
+  static func agentFlags(_ texts: [String]) throws -> [String] {
     let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
     guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
       throw BadFlag("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
@@ -200,6 +200,7 @@ struct ClusterOptions {
     _ = try agent.values.isOn("host-processes")
     _ = try (agent.podLogsDirectory(), agent.logRotation())
     _ = try agent.values.tlsPolicy()
+    try agent.validateNodeFlags()
     return flags
   }
 }

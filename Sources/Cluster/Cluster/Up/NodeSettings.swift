@@ -27,6 +27,14 @@ struct NodeSettings: Hashable, Sendable {
     agentFlags = flags.compactMap(\.string)
   }
 
+  /// Combines the cluster's agent flags with those of a joining host, which take precedence. Labels
+  /// and taints describe one host, so they are not inherited.
+  mutating func inheritAgentFlags(overriddenBy own: [String]) {
+    func name(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
+    let excluded = own.map(name) + ["--node-labels", "--register-with-taints"]
+    agentFlags = agentFlags.filter { !excluded.contains(name($0)) } + own
+  }
+
   var json: JSONValue {
     [
       "runtime": .string(runtime.rawValue), "clusterCIDR": .string("\(clusterRange)"),

@@ -66,6 +66,7 @@ public struct AgentFlags {
       help: "time without a heartbeat after which the node is considered unreachable")
     flags.declareTLSFlags()
     EvictionFlags.declare(in: &flags)
+    NodeFlags.declare(in: &flags)
     declareAPIServers(in: &flags)
     declareContainers(in: &flags)
     declareCredentialProviders(in: &flags)
@@ -181,6 +182,7 @@ public struct AgentFlags {
     configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try network()
     configuration.eviction = try eviction()
+    try NodeFlags(values: values).apply(to: &configuration)
     configuration.leaseSeconds = try leaseSeconds()
     configuration.agentPort = try agentPort()
     configuration.apiServers = try values.apiAccess(servers: "api-servers").map {

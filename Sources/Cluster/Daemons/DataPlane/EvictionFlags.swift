@@ -15,11 +15,6 @@ struct EvictionFlags {
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
-      "system-reserved", .text, default: "memory=20%:512Mi",
-      help: "memory reserved for Keelson and the host, which pods cannot use; an amount "
-        + "such as 20%:512Mi means 20% of total memory or 512Mi, whichever is smaller; an "
-        + "empty value reserves nothing")
-    flags.declare(
       "eviction-hard", .text, default: hardDefault.joined(separator: ","),
       help: "comma-separated thresholds at which pods are evicted immediately; an amount "
         + "such as 5%:512Mi means 5% of capacity or 512Mi, whichever is smaller; an empty "
@@ -68,19 +63,7 @@ struct EvictionFlags {
     )
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
-    settings.reservedMemory = try reservedMemory()
     return settings
-  }
-
-  private func reservedMemory() throws(BadFlag) -> Threshold? {
-    let text = values.text("system-reserved")
-    if text.isEmpty { return nil }
-    guard let amount = text.removingPrefix("memory=").flatMap(Threshold.init) else {
-      throw BadFlag(
-        "--system-reserved: expected a value such as memory=512Mi, memory=10% or "
-          + "memory=20%:1Gi (20% of the node's memory, up to 1Gi)")
-    }
-    return amount
   }
 
   private func table<Value>(

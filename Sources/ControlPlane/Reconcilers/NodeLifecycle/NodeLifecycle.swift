@@ -125,7 +125,10 @@ public struct NodeLifecycle: Reconciler {
     }
     var node = JSONObject()
     node["metadata"] = ["name": .string(key.name), "labels": .object(labels)]
-    node["spec"] = .object(NodeUpkeep.spec(reportedBy: report))
+    var spec = NodeUpkeep.spec(reportedBy: report)
+    // As with NodeRestriction, a node can set its taints only when its Node is created.
+    spec["taints"] = report.json["spec"]?["taints"]
+    node["spec"] = .object(spec)
     return Plan([Step([.create(.node, node)], guards: [.unchanged(report), .exists(heartbeat)])])
   }
 

@@ -1,3 +1,4 @@
+public import ImageStoreCore
 public import NodeAgentCore
 
 /// What one node agent is told at its start.
@@ -31,6 +32,10 @@ public struct AgentConfiguration: Sendable {
   public var logRotation = LogRotation()
   public var network = NetworkSettings()
   public var eviction = EvictionSettings()
+  public var resources = NodeResources()
+  public var registration = NodeRegistration()
+  public var imageCollection = ImageCollectionPolicy()
+  public var runtimeHandlers = RuntimeHandlers.wellKnown
   /// Without them pods get no tokens, and no Events are written.
   public var apiServers: APIServers?
   /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.

@@ -21,10 +21,16 @@ extension NodeAgent {
       var report = NodeReport(
         node: configuration.node, address: configuration.address, facts: facts, isolation: isolation
       )
-      let memory = configuration.eviction.podMemory(capacity: facts.memoryKibibytes << 10)
-      report.allocatableKibibytes = memory.allocatable >> 10
-      podMemoryBytesMax = memory.limit
-      limitPodMemory()
+      let resources = configuration.resources
+      report.allocatable = resources.allocatable(on: facts, eviction: configuration.eviction)
+      report.podsMax = resources.podsMax
+      report.registration = configuration.registration
+      report.runtimeHandlers = configuration.runtimeHandlers.resolved(
+        isInstalled: OCIRuntime.isInstalled)
+      parentCgroupSettings = resources.parentCgroupSettings(
+        try CgroupHome.discover().version, on: facts,
+        pidCapacity: resources.reserves(.pid) ? try HostResources.pidCapacity() : nil)
+      limitParentCgroup()
       report.port = agentPort.map { Int($0.address.port) }
       report.enforcesPolicies =
         policies != nil && configuration.runtime == .containers
@@ -35,20 +41,6 @@ extension NodeAgent {
       host.take(.nodeReport(report))
     } catch {
       logger.error("failed to read the host information for the node status", ["error": error])
-    }
-  }
-
-  /// Limits the parent cgroup of all pods. It exists only while there are pods, so this is repeated
-  /// when a container starts.
-  func limitPodMemory() {
-    // A reserve above the host's memory already keeps new pods out, and must not kill the others.
-    guard podMemoryBytesMax > 0 else { return }
-    do throws(Errno) {
-      try CgroupHome.discover().limitMemory(to: podMemoryBytesMax)
-    } catch {
-      // The condition `LimitsUnkept` reports an agent that may not write cgroups.
-      if [.notFound, .noDevice, .accessDenied].contains(error) { return }
-      logger.warn("failed to set the total memory limit for pods", ["error": error])
     }
   }
 

@@ -32,7 +32,7 @@ public final class NodeAgent {
   private(set) var agentPort: AgentPort?
   private var manifests: ManifestDirectory?
   private var reports: RepeatingTimer?
-  var podMemoryBytesMax: Int64 = 0
+  var parentCgroupSettings: [CgroupValues.Setting] = []
   private var onStopped: (() -> Void)?
 
   /// The reason why an agent cannot start.
@@ -41,12 +41,15 @@ public final class NodeAgent {
     case locked(String)
     case system(String, Errno)
     case folder(PodDirectoryError)
+    /// The host cannot enforce a setting.
+    case configuration(String)
 
     public var message: String {
       switch self {
       case .locked(let path): "another node agent is using this directory: \(path) is locked"
       case .system(let what, let errno): "\(what): \(errno)"
       case .folder(let error): error.message
+      case .configuration(let message): message
       }
     }
   }
@@ -64,7 +67,8 @@ public final class NodeAgent {
     agent.leaseSeconds = configuration.leaseSeconds
     agent.runtime = configuration.runtime
     agent.allowsHostProcesses = configuration.allowsHostProcesses
-    agent.securityModules = ContainerHost.ownModules
+    agent.securityModules = Self.prepareSecurityModules(logger: logger)
+    agent.podPIDsMax = try Self.podPIDLimit(configuration.resources)
     // While a start waits for the disk, the reports of those before it keep the processor busy.
     agent.startsMax = max(2, Machine.processorCount)
     agent.volumeCheckInterval = .seconds(5)
@@ -115,7 +119,7 @@ public final class NodeAgent {
       runtime = try ProcessRuntime(configuration, archive: archive, loop: loop, logger: logger) {
         [weak self, host, metrics] events in
         for case .observed(let uid, _, _) in events {
-          self?.limitPodMemory()
+          self?.limitParentCgroup()
           metrics.recordChanged(of: uid)
         }
         for event in events { host.take(.runtime(event)) }

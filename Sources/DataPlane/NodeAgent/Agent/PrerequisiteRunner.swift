@@ -44,6 +44,7 @@ final class PrerequisiteRunner {
       folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
       cluster: configuration.apiServers?.settings.tls?.settings,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
+    images.collectionPolicy = configuration.imageCollection
     apiServer = APIServerClient(configuration, loop: loop, logger: logger)
     if let providers = configuration.credentialProviders {
       images.credentials = { providers.credentials(for: $0, logger: logger.named("images")) }
@@ -74,7 +75,8 @@ final class PrerequisiteRunner {
   /// package may be installed under an agent that runs.
   func runtime() -> Result<OCIRuntime, HostFailure> {
     if let foundRuntime { return .success(foundRuntime) }
-    let outcome = OCIRuntime.find(nodeFolder: configuration.folder)
+    let outcome = OCIRuntime.find(
+      nodeFolder: configuration.folder, handlers: configuration.runtimeHandlers)
     if case .success(let runtime) = outcome { foundRuntime = runtime }
     return outcome
   }

@@ -52,12 +52,11 @@ struct CgroupHome: Sendable {
     try withHome { folder throws(Errno) in try Self.makeFolder("\(folder)/\(name)") }
   }
 
-  /// Sets the memory limit of the home itself.
-  func limitMemory(to bytes: Int64) throws(Errno) {
-    // The kernel rounds down to whole pages, which have at most 64 KiB.
-    let (home, limit) = (group("."), bytes & ~0xFFFF)
-    guard home.number(in: version.memoryFile) != limit else { return }
-    try home.write(.init(version.memoryFile, String(limit)))
+  /// Applies a setting to the parent cgroup itself, unless it already has that value.
+  func apply(_ setting: CgroupValues.Setting) throws(Errno) {
+    let parent = group(".")
+    guard parent.number(in: setting.file) != Int64(setting.text) else { return }
+    try parent.write(setting)
   }
 
   /// Finds out whether groups can be made here, and leaves nothing behind. Answers nil where they
@@ -130,7 +129,7 @@ extension Errno {
 }
 
 extension CgroupHierarchy.Undelegated {
-  /// Why a limit cannot be enforced; nil for a controller that enforces no limit.
+  /// Why a limit cannot be enforced; nil for the optional controller `pids`.
   var shortcoming: String? {
     controller == "pids"
       ? nil : "cannot enable the \(controller) cgroup controller in \(path): \(cause)"

@@ -2,15 +2,17 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// The control groups of one pod's containers:
+/// The cgroups of one pod's containers:
 ///
-///     /keelson/pod-<uid>-<checksum of its folder>/container-<name>
+///     /keelson/pod-<uid>-<checksum of its directory>/container-<name>-<container ID>
 ///
-/// The names follow from the pod's folder alone, so the groups are found again after any crash.
+/// The names are derived from the pod's directory, so the cgroups are found again after a crash.
+/// Tracing agents read the container ID from the path. Earlier releases did not append it.
 /// Pods of all qualities of service are siblings, weighed by their requests.
 struct ContainerCgroups: Sendable {
   private let home: CgroupHome
   private let name: String
+  private let folder: PodDirectory
 
   init(_ folder: PodDirectory) throws(HostFailure) {
     self.init(folder, in: try trying(to: "find the cgroup hierarchy", CgroupHome.discover))
@@ -18,6 +20,7 @@ struct ContainerCgroups: Sendable {
 
   init(_ folder: PodDirectory, in home: CgroupHome) {
     self.home = home
+    self.folder = folder
     name = "pod-" + folder.hostWideName
   }
 
@@ -43,6 +46,14 @@ struct ContainerCgroups: Sendable {
     if let shortcoming = missing.compactMap(\.shortcoming).first { throw HostFailure(shortcoming) }
     let values = CgroupValues(resources.total)
     try pod.set(isInUse ? values.widened(to: pod.values) : values)
+  }
+
+  /// Limits the processes and threads of the whole pod, if the host has the `pids` controller. The
+  /// node agent does not start without that controller if the user has set a limit.
+  func limitPIDs(to limit: Int64?) throws(HostFailure) {
+    let (pod, setting) = (pod, CgroupValues.Setting.pidLimit(limit))
+    guard pod.has(setting.file) else { return }
+    try trying(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting) }
   }
 
   /// Changes the pod's group and those of its running containers, so that at no moment a container
@@ -75,5 +86,8 @@ struct ContainerCgroups: Sendable {
   }
 
   /// Without a prefix, a container named `tasks` would meet the kernel's file of that name.
-  private func name(of container: String) -> String { "\(name)/container-\(container)" }
+  private func name(of container: String) -> String {
+    let id = AttemptDirectory(pod: folder, container: container).runtime?.id
+    return "\(name)/container-\(container)" + (id.map { "-" + $0 } ?? "")
+  }
 }

@@ -21,10 +21,10 @@ extension ContainerHost {
     return host
   }
 
-  /// The kernel chooses its security modules when it boots.
+  /// The security modules at the time when this process first needed them.
   static let ownModules = SecurityModules(
     hasAppArmor: word(after: "", in: "/sys/module/apparmor/parameters/enabled") == "Y",
-    hasSELinux: hasSELinux)
+    enforcesSELinux: hasSELinux && word(after: "", in: "/sys/fs/selinux/enforce") != "0")
   static let hasSELinux = Files.exists("/sys/fs/selinux/enforce")
 
   /// The capabilities that the calling process has in effect, and never changes.

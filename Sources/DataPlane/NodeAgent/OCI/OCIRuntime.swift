@@ -11,20 +11,32 @@ public struct OCIRuntime: Sendable {
   /// The magic number of overlayfs in statfs(2).
   private static let overlayFileSystem: UInt64 = 0x794c_7630
 
-  /// Finds runc, or the reason why this host runs no containers. It changes nothing on the host,
-  /// and waits for a child, so no other thread may reap meanwhile.
-  public static func find(nodeFolder: String) -> Result<OCIRuntime, HostFailure> {
+  /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
+  private static let searchPath = ProgramRun.searchPath + ":/usr/local/nvidia/toolkit"
+
+  /// Finds the default runtime, or the reason why this host cannot run containers. It changes
+  /// nothing on the host, and waits for a child, so no other thread may reap at the same time.
+  public static func find(
+    nodeFolder: String, handlers: RuntimeHandlers = .wellKnown
+  ) -> Result<OCIRuntime, HostFailure> {
     Result { () throws(HostFailure) in
       try checkHost(nodeFolder: nodeFolder)
-      let path = try program()
+      let path = try path(of: handlers.resolved(isInstalled: isInstalled).defaultProgram)
       return OCIRuntime(path: path, version: try version(of: path))
     }
   }
 
-  /// The path of runc, found without starting it.
-  static func program() throws(HostFailure) -> String {
-    guard let path = Process.find("runc", path: ProgramRun.searchPath) else {
-      throw HostFailure("runc is not installed (on Debian: apt-get install runc)")
+  public static func isInstalled(_ program: String) -> Bool {
+    Process.find(program, path: searchPath) != nil
+  }
+
+  /// The absolute path of a runtime's program.
+  static func path(of program: String) throws(HostFailure) -> String {
+    guard let path = Process.find(program, path: searchPath) else {
+      let isPackaged = [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(program)
+      throw HostFailure(
+        "\(program) is not installed"
+          + (isPackaged ? " (on Debian: apt-get install \(program))" : ""))
     }
     return path
   }
@@ -79,11 +91,14 @@ public struct OCIRuntime: Sendable {
       _ = try process.wait()
       return output.text
     }
-    // The first line reads "runc version 1.1.5+ds1".
+    // For example, "runc version 1.1.5+ds1" or "NVIDIA Container Runtime version 1.17.0".
     let words = text.split(whereSeparator: \.isWhitespace)
-    guard words.count >= 3, words[1] == "version" else {
-      throw HostFailure("\(path) --version did not print a version: check that the program is runc")
+    guard let index = words.firstIndex(where: { $0.lowercased().hasPrefix("version") }),
+      index > 0, index + 1 < words.count
+    else {
+      throw HostFailure(
+        "\(path) --version did not print a version: check that the program is an OCI runtime")
     }
-    return "\(words[0])://\(words[2].prefix { $0 != "+" })"
+    return "\(words[0].lowercased())://\(words[index + 1].prefix { $0 != "+" })"
   }
 }

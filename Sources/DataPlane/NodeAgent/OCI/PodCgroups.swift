@@ -11,6 +11,7 @@ struct PodCgroups {
   /// Which limits can be kept on this host.
   let keepsMemory: Bool
   let keepsProcessor: Bool
+  let limitsPIDs: Bool
   /// The reason why it keeps less than both; empty where it does not.
   let shortcoming: String
 
@@ -30,6 +31,7 @@ struct PodCgroups {
     home = CgroupHome(hierarchy, mounts: writable)
     keepsMemory = keeps("memory")
     keepsProcessor = keeps("cpu")
+    limitsPIDs = keeps("pids")
     shortcoming =
       if hierarchy.mode == .none {
         "no cgroup file system is mounted"
@@ -44,13 +46,14 @@ struct PodCgroups {
 
   /// Makes the group of a process and sets the limits that can be kept. `name` is unique on the
   /// host.
-  func make(_ name: String, limits: ResourceLimits) throws(Errno) -> Group {
+  func make(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group {
     let group = home.group(name)
     _ = try home.make(name)
     var resources = ContainerResources()
     resources.limits.memoryBytes = keepsMemory ? limits.memoryBytes : nil
     resources.limits.cpuMillicores = keepsProcessor ? limits.cpuMillicores : nil
     for setting in CgroupValues(resources).limitSettings(home.version) { try group.write(setting) }
+    if limitsPIDs { try group.write(.pidLimit(pidsMax)) }
     return group
   }
 

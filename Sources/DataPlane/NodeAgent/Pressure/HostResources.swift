@@ -45,14 +45,19 @@ struct HostResources {
     return AvailableResource(available: available << 10, capacity: total << 10)
   }
 
+  /// The maximum number of processes and threads on the host.
+  static func pidCapacity() throws(Errno) -> Int64? {
+    guard let idsMax = try HostFacts.number("/proc/sys/kernel/pid_max"),
+      let threadsMax = try HostFacts.number("/proc/sys/kernel/threads-max")
+    else { return nil }
+    return min(idsMax, threadsMax)
+  }
+
   /// Every thread takes an id. Their number stands behind the slash in /proc/loadavg.
   private static func processes() throws(Errno) -> AvailableResource? {
     let count = try Files.read("/proc/loadavg").text.drop { $0 != "/" }.dropFirst()
-    guard let threads = Int64(count.prefix { $0 != " " }),
-      let idsMax = try HostFacts.number("/proc/sys/kernel/pid_max"),
-      let threadsMax = try HostFacts.number("/proc/sys/kernel/threads-max")
+    guard let threads = Int64(count.prefix { $0 != " " }), let capacity = try pidCapacity()
     else { return nil }
-    let capacity = min(idsMax, threadsMax)
     return AvailableResource(available: max(0, capacity - threads), capacity: capacity)
   }
 }

@@ -17,6 +17,8 @@ public final class ProbeRunner: EventSource {
   private let boot: String
   private var sessions: [Int32: ProbeSession] = [:]
   private var groupFiles: [ProcessIdentity: [String]] = [:]
+  /// The AppArmor profile that the next command inherits; nil for none.
+  private var appArmorProfile: String?
 
   private static let rememberedMax = 1024
   /// The descriptors that the agent hands down, after the three standard ones.
@@ -77,8 +79,14 @@ public final class ProbeRunner: EventSource {
     let process = try bundle.process()
     var entry = ContainerEntry()
     entry.cgroupFiles = groupFiles(of: target, in: folder)
-    guard process.allowsDirectEntry, !entry.cgroupFiles.isEmpty else {
-      throw HostFailure("commands in this container must be run through runc")
+    guard process.allowsDirectEntry, !entry.cgroupFiles.isEmpty,
+      AttemptDirectory(pod: folder, container: target.container).allowsDirectEntry
+    else { throw HostFailure("commands in this container must be run through its OCI runtime") }
+    if process.appArmorProfile != appArmorProfile {
+      try trying(to: "select the AppArmor profile") { () throws(Errno) in
+        try AppArmorProfile.selectForExec(process.appArmorProfile)
+      }
+      appArmorProfile = process.appArmorProfile
     }
     if process.hasSeccompFilter {
       entry.seccompFilter = try trying(to: "read the seccomp filter") { () throws(Errno) in

@@ -98,10 +98,16 @@ final class Attempt {
     context.tolerating("link the log of container \(spec.name) in \(PodLogs.linksDirectory)") {
       try streams.log.link(containerID: runtimeID.isEmpty ? processID : runtimeID)
     }
+    let fail = { [report, name = spec.name, number] (failure: HostFailure) in
+      report(.startFailed(name: name, attempt: number, message: failure.message))
+    }
     do throws(HostFailure) {
-      try driver.open(runtimeID: runtimeID)
+      let hasExecuted = try trying(to: "inspect the container") { () throws(Errno) in
+        try process?.hasExecuted() ?? true
+      }
+      try driver.open(runtimeID: runtimeID, hasExecuted: hasExecuted, onFailure: fail)
     } catch {
-      report(.startFailed(name: spec.name, attempt: number, message: error.message))
+      fail(error)
     }
   }
 

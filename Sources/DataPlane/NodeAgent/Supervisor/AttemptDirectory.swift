@@ -25,6 +25,24 @@ struct AttemptDirectory {
   /// Holds the container's input or terminal open while the pod has no supervisor.
   var keeper: PauseProcess { PauseProcess(file: path + "/keeper") }
 
+  /// The container's ID and the program of its OCI runtime. It is nil for a host process, and for a
+  /// container that an earlier release created, which always uses runc.
+  var runtime: (id: String, program: String)? {
+    Files.kernelText(path + "/runtime").split(atFirst: " ").map {
+      (String($0.before), String($0.after))
+    }
+  }
+
+  /// Whether the container runs with runc or crun, which isolate it only with features of the host
+  /// kernel. A process that joins its namespaces directly would bypass any other runtime's sandbox.
+  var allowsDirectEntry: Bool {
+    [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(runtime?.program ?? RuntimeHandlers.runc)
+  }
+
+  func writeRuntime(id: String, program: String) throws(Errno) {
+    try Files.replaceUnsynced(path + "/runtime", with: Bytes("\(id) \(program)"))
+  }
+
   func fifo(_ stream: ContainerLog.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
   /// The note lies outside the folder, because the record is saved only after the sweep.

@@ -22,7 +22,7 @@ public enum SupervisorTemplate {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid), try !hasAgentEnded() else { return nil }
       let pod = PodDirectory("\(podsFolder)/\(uid)")
-      runc.renew(findingBy: OCIRuntime.program)
+      runc.renew { try OCIRuntime.path(of: RuntimeHandlers.runc) }
       let answer: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])

@@ -6,6 +6,10 @@ import Objects
 extension AgentCore {
   mutating func describe(_ report: NodeReport, _ turn: inout Turn) {
     let transitions = node?.transitions ?? [:]
+    if report.runtimeHandlers != node?.runtimeHandlers {
+      // Some pods may be waiting for a runtime that has just been installed.
+      for uid in podUIDs { wake(uid, at: turn.now) }
+    }
     node = report
     node?.transitions = transitions
     room = report.json.object.map(NodeFacts.init)

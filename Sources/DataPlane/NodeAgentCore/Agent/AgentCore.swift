@@ -37,6 +37,8 @@ public struct AgentCore: Core, Sendable {
     /// Whether pods other than static ones may run as host processes.
     public var allowsHostProcesses = true
     public var securityModules = SecurityModules()
+    /// The maximum number of processes and threads in each pod; nil for no limit.
+    public var podPIDsMax: Int64?
     public var network = NetworkSettings()
     public var eviction = EvictionSettings()
     /// The node's address; empty where it has none to tell.

@@ -223,7 +223,7 @@ struct AgentPod: Sendable {
     }
     runtime = startedAs ?? reading.runtime
     if startedAs == nil, !reading.isHollow {
-      runtime = try RuntimeClass.chosen(by: value) ?? runtime
+      runtime = RuntimeClass.chosen(by: value) ?? runtime
     }
     var reading = reading
     reading.runtime = runtime

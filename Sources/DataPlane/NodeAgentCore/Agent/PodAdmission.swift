@@ -104,6 +104,8 @@ extension AgentCore {
     reading.runtime = configuration.runtime
     reading.allowsHostProcesses = configuration.allowsHostProcesses
     reading.securityModules = configuration.securityModules
+    reading.podPIDsMax = configuration.podPIDsMax
+    reading.runtimeHandlers = node?.runtimeHandlers ?? .runcOnly
     reading.addresses = PodAddresses(host: nodeAddresses)
     reading.allocatable = room?.allocatable ?? ResourceAmounts()
     return reading

@@ -182,6 +182,7 @@ struct PodPlanDraft {
       spec.oci?.resources = given
     }
     orders.oomOverride = pod.oomOverride
+    orders.pidsMax = pod.pidsMax
     let order = ContainerOrder(spec: spec, attempt: attempt, streak: streak)
     if let index = index(of: spec.name) {
       orders.containers[index] = order

@@ -29,6 +29,11 @@ public struct CgroupValues: Equatable, Sendable {
       self.file = file
       self.text = text
     }
+
+    /// The limit on processes and threads, which is the same file in both cgroup versions.
+    public static func pidLimit(_ limit: Int64?) -> Setting {
+      Setting("pids.max", limit.map { "\($0)" } ?? "max")
+    }
   }
 
   public init(_ resources: ContainerResources) {
@@ -82,13 +87,19 @@ public struct CgroupValues: Equatable, Sendable {
       if countsSwap { settings.append(Setting(version.swapFile, "\(memoryBytes ?? -1)")) }
       // The limit of memory and swap together may never be below that of memory alone.
       if memoryBytes ?? .max > oldMemoryBytes ?? .max { settings.reverse() }
-      settings.append(Setting("cpu.shares", "\(shares)"))
     case .v2:
       if countsSwap { settings.append(Setting(version.swapFile, "0")) }
-      // The range of shares, mapped onto that of weights, 1...10000.
-      settings.append(Setting("cpu.weight", "\(1 + (shares - 2) * 9999 / 262_142)"))
     }
-    return settings + [quota(version)]
+    return settings + [weight(version), quota(version)]
+  }
+
+  /// The setting for the CPU request.
+  func weight(_ version: CgroupVersion) -> Setting {
+    switch version {
+    case .v1: Setting("cpu.shares", "\(shares)")
+    // The range of shares, mapped onto that of weights, 1...10000.
+    case .v2: Setting("cpu.weight", "\(1 + (shares - 2) * 9999 / 262_142)")
+    }
   }
 
   /// The members of `linux.resources` in a container's config.json.

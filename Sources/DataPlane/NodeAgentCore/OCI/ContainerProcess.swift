@@ -11,7 +11,7 @@ public struct ContainerProcess: Equatable, Sendable {
   public var capabilities: Capabilities
   public var forbidsNewPrivileges: Bool
   public var oomScore: Int
-  var appArmorProfile: String?
+  public var appArmorProfile: String?
   public var hasSeccompFilter: Bool
   public var hasOwnUsers: Bool
 
@@ -22,7 +22,7 @@ public struct ContainerProcess: Equatable, Sendable {
 
   /// Whether a command may join the container without the runtime, and be confined no less.
   public var allowsDirectEntry: Bool {
-    appArmorProfile == nil && capabilities.isDisjoint(with: Self.prying)
+    capabilities.isDisjoint(with: Self.prying)
   }
 
   /// The paths in the container that a command's name may stand for, in order.

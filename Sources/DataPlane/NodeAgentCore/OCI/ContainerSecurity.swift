@@ -19,6 +19,7 @@ public struct ContainerSecurity: Hashable, Sendable {
   var masksKernelFiles = true
   public var seccomp = Profile.unconfined
   var appArmor = Profile.unconfined
+  /// Whether the container requests an SELinux label that would confine it.
   var hasSELinuxOptions = false
 
   /// A profile of seccomp or AppArmor (core/v1 SeccompProfile, AppArmorProfile).

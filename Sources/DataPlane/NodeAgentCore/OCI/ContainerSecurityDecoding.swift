@@ -50,16 +50,37 @@ extension ContainerSecurity {
     masksKernelFiles = try own.chooses("procMount", "Default", over: "Unmasked")
     seccomp = try nearest("seccompProfile").profile()
     appArmor = try nearest("appArmorProfile").profile()
-    hasSELinuxOptions = nearest("seLinuxOptions").value.object?.isEmpty == false
+    // These types request an unconfined container, which needs no label.
+    let seLinux = nearest("seLinuxOptions").value
+    hasSELinuxOptions =
+      seLinux.object?.isEmpty == false
+      && !["spc_t", "unconfined_t"].contains(seLinux["type"]?.string ?? "")
   }
 
-  /// Applies the AppArmor annotation to an unconfined container. Admission copies it to the field,
-  /// but not for static pods or those that an earlier release stored.
-  mutating func confine(_ container: PodReader, by annotations: JSONValue?) throws(PodError) {
-    guard appArmor == .unconfined else { return }
-    let profile = AppArmorAnnotation.profile(of: container.value, in: annotations)
-    if isPrivileged, profile?["type"] != "Localhost" { return }
-    appArmor = try PodReader(profile, path: "metadata.annotations").profile()
+  /// Chooses the AppArmor profile by name, so that pod supervisors of earlier releases apply it
+  /// too. Throws if the host cannot enforce it: a failed start would look like a crash.
+  mutating func resolveAppArmor(
+    of container: PodReader, in pod: JSONValue, on modules: SecurityModules
+  ) throws(PodError) {
+    // Admission copies the annotation to the field, but not for static pods or for pods that an
+    // earlier release stored.
+    let annotated = AppArmorAnnotation.profile(
+      of: container.value, in: pod["metadata"]?["annotations"])
+    if appArmor == .unconfined, !isPrivileged || annotated?["type"] == "Localhost" {
+      appArmor = try PodReader(annotated, path: "metadata.annotations").profile()
+    }
+    let fields = [container.value, pod["spec"] ?? .null].map {
+      $0["securityContext"]?["appArmorProfile"]
+    }
+    let isSpecified = (fields + [annotated]).contains { $0?.object != nil }
+    // Image builds need mounts, which the default profile denies. They run in a user namespace.
+    let isExempt = isPrivileged || seccomp == .localhost(SeccompProfile.buildsName)
+    if !isSpecified, !isExempt, modules.hasDefaultProfile { appArmor = .runtimeDefault }
+    do throws(HostFailure) {
+      if let name = try modules.label(for: self) { appArmor = .localhost(name) }
+    } catch {
+      throw .absent(error.message)
+    }
   }
 }
 
@@ -95,7 +116,7 @@ extension PodReader {
   ) throws(PodError) -> (hasAll: Bool, named: Capabilities) {
     var found = (hasAll: false, named: Capabilities())
     for (index, name) in try self[list].texts().enumerated() {
-      if name.uppercased() == "ALL" {
+      if name.uppercased() == "ALL" || (list == "drop" && name.uppercased() == "CAP_ALL") {
         found.hasAll = true
       } else if let capability = Capabilities(name: name) {
         found.named.insert(capability)

@@ -7,6 +7,8 @@ public struct OCIContainer: Hashable, Sendable {
   public var image: LocalImage
   /// The `Sandbox.id` that it was ordered for: init containers run again in a new sandbox.
   public var sandboxID = ""
+  /// The OCI runtime, as an absolute path or as a name to find in PATH.
+  public var runtime = RuntimeHandlers.runc
   public var security = ContainerSecurity()
   public var mounts: [VolumeMount] = []
   /// The only part that may change while an attempt runs.

@@ -55,14 +55,9 @@ struct ContainerRecipe: Sendable {
     // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
     image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
-    try oci.security.confine(reader, by: fields.pod["metadata"]?["annotations"])
+    oci.runtime = try reading.runtimeHandlers.program(of: RuntimeClass.handler(of: fields.pod))
     oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
-    do throws(HostFailure) {
-      // A refusal at the start would look like a crash.
-      _ = try reading.securityModules.label(for: oci.security)
-    } catch {
-      throw .absent(error.message)
-    }
+    try oci.security.resolveAppArmor(of: reader, in: fields.pod, on: reading.securityModules)
 
     var defaults = [EnvironmentVariable("PATH", Self.searchPath)]
     let hostname = setup.sandbox.hostname

@@ -18,6 +18,8 @@ public struct Pod: Equatable, Sendable {
   /// The class for OOM scores where `setup` does not decide it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
   var oomOverride: PodResources.Quality?
+  /// The node's limit on the pod's processes and threads; nil for no limit.
+  var pidsMax: Int64?
   /// By container, initial ones included.
   public var traits: [String: ContainerTraits] = [:]
   public var restartPolicy: RestartPolicy

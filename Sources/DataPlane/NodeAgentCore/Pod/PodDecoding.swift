@@ -16,6 +16,8 @@ public struct PodReading: Equatable, Sendable {
   public var node = ""
   public var clusterDomain = "cluster.local"
   public var securityModules = SecurityModules()
+  var runtimeHandlers = RuntimeHandlers.runcOnly
+  var podPIDsMax: Int64?
   public var addresses = PodAddresses()
   /// What `resourceFieldRef` tells a container of a limit that it does not have.
   public var allocatable = ResourceAmounts()
@@ -96,6 +98,7 @@ extension Pod {
     ephemeralContainers = try containers.takeEphemeral(try spec["ephemeralContainers"].list())
     traits = containers.traits
     oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
+    pidsMax = reading.podPIDsMax
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
       () throws(PodError) in try spec["activeDeadlineSeconds"].seconds()
     }
@@ -105,7 +108,9 @@ extension Pod {
         clusterDomain: reading.clusterDomain)
     }
     guard setup == nil, !reading.isHollow, !reading.isAdopted else { return }
-    _ = try RuntimeClass.chosen(by: value)
+    if RuntimeClass.chosen(by: value) == .containers {
+      throw .notHonoured(fields: ["spec.runtimeClassName"])
+    }
     let unhonoured = ProcessFields.unhonoured(in: value["spec"])
     if !unhonoured.isEmpty { throw .notHonoured(fields: unhonoured) }
   }

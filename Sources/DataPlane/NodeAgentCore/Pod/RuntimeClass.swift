@@ -7,18 +7,21 @@ public enum RuntimeClass: String, Sendable {
   /// Commands of the host, without isolation.
   case process
 
-  /// The class that a desired pod asks for, by a RuntimeClass or by the image `none`; nil where it
-  /// leaves the choice to its node. Throws for a handler that nodes do not have.
-  static func chosen(by pod: JSONValue) throws(PodError) -> RuntimeClass? {
-    let spec = pod["spec"]
-    switch pod["runtimeHandler"]?.string ?? spec?["runtimeClassName"]?.string ?? "" {
+  /// The class that a pod selects with a RuntimeClass or with the image `none`; nil for the node's
+  /// default.
+  static func chosen(by pod: JSONValue) -> RuntimeClass? {
+    switch handler(of: pod) {
     case "process": return .process
-    case "runc": return .containers
     case "":
-      let images = (spec?["containers"]?.array ?? []).map { $0["image"]?.string ?? "none" }
-      return images.contains("none") ? .process : nil
-    default: throw .notHonoured(fields: ["spec.runtimeClassName"])
+      let containers = pod["spec"]?["containers"]?.array ?? []
+      return containers.contains { $0["image"]?.string ?? "none" == "none" } ? .process : nil
+    default: return .containers
     }
+  }
+
+  /// The handler of a pod's RuntimeClass; empty if it has none.
+  static func handler(of pod: JSONValue) -> String {
+    pod["runtimeHandler"]?.string ?? pod["spec"]?["runtimeClassName"]?.string ?? ""
   }
 
   /// Throws if the node or the pod's namespace does not allow it to run as a host process.

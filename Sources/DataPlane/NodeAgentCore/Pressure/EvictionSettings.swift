@@ -14,17 +14,8 @@ public struct EvictionSettings: Equatable, Sendable {
   public var podGraceSecondsMax = 0
   /// A condition outlasts its cause by this time, so that it does not flap.
   public var transitionPeriod = Duration.seconds(300)
-  /// Memory that is reserved for Keelson's own processes and the rest of the host.
-  public var reservedMemory: Threshold?
 
   public init() {}
-
-  /// The memory limit of all pods together, and the part of it that they may request, in bytes.
-  /// As with the kubelet, the two differ by the hard eviction threshold.
-  public func podMemory(capacity: Int64) -> (limit: Int64, allocatable: Int64) {
-    let limit = max(0, capacity - (reservedMemory?.amount(of: capacity) ?? 0))
-    return (limit, max(0, limit - (hard[.memory]?.amount(of: capacity) ?? 0)))
-  }
 }
 
 /// An amount of a resource: `100Mi`, `5%` of its capacity, or `5%:1Gi` for the smaller of the two.

@@ -9,8 +9,12 @@ public struct NodeReport: Hashable, Sendable {
   /// The second address of a node of a dual-stack cluster.
   public var ipv6Address: IPAddress?
   public var facts: HostFacts
-  /// The memory that pods may request; nil for all of it.
-  public var allocatableKibibytes: Int64?
+  /// The amounts that pods can request; nil for the whole capacity.
+  public var allocatable: Allocatable?
+  public var podsMax = NodeReport.podsMaxDefault
+  public var registration = NodeRegistration()
+  /// The installed OCI runtimes; nil if they are unknown.
+  public var runtimeHandlers: RuntimeHandlers?
   var pressures: Set<Pressure> = []
   var isShuttingDown = false
   /// When each condition took its present state.
@@ -22,6 +26,13 @@ public struct NodeReport: Hashable, Sendable {
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
   public var enforcesPolicies = false
+
+  /// The capacity of a node minus its reservations.
+  public struct Allocatable: Hashable, Sendable {
+    var cpuMillicores: Int64
+    var memoryKibibytes: Int64
+    var storageKibibytes: Int64
+  }
 
   struct Transition: Hashable {
     let isTrue: Bool
@@ -67,7 +78,7 @@ public struct NodeReport: Hashable, Sendable {
   }
 
   /// Kubernetes' default for the kubelet's `--max-pods`.
-  public static let podsMax: Int64 = 110
+  public static let podsMaxDefault: Int64 = 110
 
   /// The kubelet tells of as many, the largest ones.
   private static let imagesMax = 50
@@ -78,13 +89,20 @@ public struct NodeReport: Hashable, Sendable {
     var amounts = JSONObject([
       .init(name: "cpu", value: .string("\(facts.processors)")),
       .init(name: "memory", value: .string("\(facts.memoryKibibytes)Ki")),
-      .init(name: "pods", value: .string("\(Self.podsMax)")),
+      .init(name: "pods", value: .string("\(podsMax)")),
     ])
     if facts.storageKibibytes > 0 {
       amounts["ephemeral-storage"] = .string("\(facts.storageKibibytes)Ki")
     }
     let capacity = JSONValue.object(amounts)
-    if let allocatableKibibytes { amounts["memory"] = .string("\(allocatableKibibytes)Ki") }
+    if let allocatable {
+      let cpu = allocatable.cpuMillicores
+      amounts["cpu"] = .string(cpu.isMultiple(of: 1000) ? "\(cpu / 1000)" : "\(cpu)m")
+      amounts["memory"] = .string("\(allocatable.memoryKibibytes)Ki")
+      if facts.storageKibibytes > 0 {
+        amounts["ephemeral-storage"] = .string("\(allocatable.storageKibibytes)Ki")
+      }
+    }
     var status = JSONObject([
       .init(name: "capacity", value: capacity), .init(name: "allocatable", value: .object(amounts)),
       .init(name: "addresses", value: .array(addresses)),
@@ -94,6 +112,10 @@ public struct NodeReport: Hashable, Sendable {
       status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(Int64(port)))]]
     }
     status["nodeInfo"] = facts.json
+    if let runtimeHandlers {
+      let names = isolation.containersLack == nil ? runtimeHandlers.programs.keys.sorted() : []
+      status["runtimeHandlers"] = .array(names.map { ["name": .string($0)] })
+    }
     let hasContainers = isolation.runtime == RuntimeClass.containers.rawValue
     if hasContainers || !images.isEmpty {
       status["images"] = .array(
@@ -105,7 +127,8 @@ public struct NodeReport: Hashable, Sendable {
         })
     }
     return [
-      "apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(node)],
+      "apiVersion": "v1", "kind": "Node",
+      "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
       "spec": spec, "status": .object(status),
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
@@ -119,7 +142,10 @@ public struct NodeReport: Hashable, Sendable {
 
   private var spec: JSONValue {
     let ranges = podRanges.map { JSONValue.string($0.description) }
-    return ranges.first.map { ["podCIDR": $0, "podCIDRs": .array(ranges)] } ?? [:]
+    return .present([
+      "podCIDR": ranges.first, "podCIDRs": ranges.first.map { _ in .array(ranges) },
+      "taints": registration.taintsJSON,
+    ])
   }
 
   private var addresses: [JSONValue] {

@@ -21,6 +21,8 @@ public struct DesiredPodState: Hashable, Sendable {
   public var resources = PodResources()
   /// See `Pod.oomOverride`.
   var oomOverride: PodResources.Quality?
+  /// The limit on the pod's processes and threads, applied when a container starts.
+  public var pidsMax: Int64?
 
   /// The class that decides the containers' OOM scores.
   public var oomQuality: PodResources.Quality { oomOverride ?? resources.quality }

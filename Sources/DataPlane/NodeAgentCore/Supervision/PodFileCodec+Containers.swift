@@ -12,6 +12,7 @@ extension OCIContainer {
       "terminal": .bool(console.isTerminal), "stopSignal": .string(stopSignal),
       "terminationMessagePath": .string(terminationMessagePath),
       "fallsBackToLogs": .bool(fallsBackToLogs), "target": .string(target),
+      "runtime": .string(runtime),
     ]
   }
 
@@ -30,6 +31,7 @@ extension OCIContainer {
     terminationMessagePath = try reader["terminationMessagePath"].string()
     fallsBackToLogs = try reader["fallsBackToLogs"].bool()
     target = try reader["target"].string()
+    if let field = reader.optional("runtime") { runtime = try field.string() }
   }
 }
 

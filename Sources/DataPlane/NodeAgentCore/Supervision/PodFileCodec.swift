@@ -61,6 +61,7 @@ extension DesiredPodState {
     if !addresses.isEmpty { object["addresses"] = .array(addresses.map { .string($0) }) }
     if resources != PodResources() { object["resources"] = resources.json }
     object["oomOverride"] = oomOverride.map { .string($0.rawValue) }
+    object["pidsMax"] = pidsMax.map { .whole($0) }
     if let failure {
       object["failure"] = [
         "reason": .string(failure.reason), "message": .string(failure.message),
@@ -88,6 +89,7 @@ extension DesiredPodState {
     if let field = file.optional("oomOverride") {
       oomOverride = try field.word() as PodResources.Quality
     }
+    pidsMax = try file.optional("pidsMax")?.counter(from: 1)
     if let reader = file.optional("failure") {
       failure = PodFailure(
         reason: try reader["reason"].string(), message: try reader["message"].string())

@@ -117,7 +117,8 @@ struct PodSettings {
       case ("no-new-privileges", let value):
         context["allowPrivilegeEscalation"] = .bool(value == "false")
       case ("seccomp", "unconfined"): context["seccompProfile"] = ["type": "Unconfined"]
-      case ("apparmor", "unconfined"), ("label", "disable"): break
+      case ("apparmor", "unconfined"): context["appArmorProfile"] = ["type": "Unconfined"]
+      case ("label", "disable"): break
       case ("apparmor", let profile?):
         context["appArmorProfile"] = ["type": "Localhost", "localhostProfile": .string(profile)]
       default: findings.append(option.unsupported(try option.text()))

@@ -77,7 +77,8 @@ struct HostPreflight {
   private func ofNode(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
     var lacks: [String] = []
-    let missing = [("runc", "runc"), ("nft", "nftables")].filter {
+    let runtime = OCIRuntime.isInstalled("crun") ? "crun" : "runc"
+    let missing = [(runtime, runtime), ("nft", "nftables")].filter {
       Process.find($0.0, path: ProgramRun.searchPath) == nil
     }
     if !missing.isEmpty {

@@ -12,6 +12,10 @@ extension Command {
   ) {
     var flags = FlagSet.ofCluster("keelson join", operands: "ADDRESS TOKEN|-")
     flags.declareHost(roles: "node")
+    flags.declare(
+      "agent-flag", .repeated,
+      help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
+        + "the cluster's agent flag of the same name")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -42,6 +46,7 @@ private struct Joining {
   private let folder: ClusterDirectory
   private let address: String
   private let token: JoinToken
+  private let agentFlags: [String]
 
   init(_ values: FlagValues, loop: EventLoop) throws {
     guard values.operands.count == 2 else {
@@ -57,6 +62,7 @@ private struct Joining {
           + "20 and 32 hexadecimal digits separated by dots")
     }
     _ = try (values.roles(), values.address("address"))
+    agentFlags = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
     self.values = values
     self.loop = loop
     self.token = token
@@ -104,6 +110,7 @@ private struct Joining {
 
   private func plan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
     var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
+    plan.nodeSettings.inheritAgentFlags(overriddenBy: agentFlags)
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.take(api: offer["api"])
     plan.place(membership)

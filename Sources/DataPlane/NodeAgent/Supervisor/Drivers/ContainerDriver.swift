@@ -9,8 +9,11 @@ protocol ContainerDriver: AnyObject {
 
   /// Makes the first process and holds it before its program.
   func create(_ wiring: Wiring, in pod: PodSetting, then: @escaping Completion) throws(HostFailure)
-  /// Lets the first process go, if it is still held.
-  func open(runtimeID: String) throws(HostFailure)
+  /// Starts the first process, unless an earlier pod supervisor already did. `hasExecuted` is true
+  /// if the process has called exec. `onFailure` reports an error that occurs after this call.
+  func open(
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
+  ) throws(HostFailure)
   func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs a command beside the first process, in a session of its own.
   func run(_ command: [String], _ wiring: Wiring, then: @escaping Completion) throws(HostFailure)

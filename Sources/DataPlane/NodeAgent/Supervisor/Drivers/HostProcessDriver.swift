@@ -32,7 +32,7 @@ final class HostProcessDriver: ContainerDriver {
     _ wiring: Wiring, in pod: PodSetting, then completion: @escaping Completion
   ) throws(HostFailure) {
     let launch = try trying(to: "start \(spec.arguments[0])") { () throws(Errno) in
-      _ = try cgroups.make(groupName, limits: spec.limits)
+      _ = try cgroups.make(groupName, limits: spec.limits, pidsMax: pod.orders.pidsMax)
       return try self.launch(spec.arguments, wiring) { specification throws(Errno) in
         let gated = try GatedProcess(specification)
         let pid = gated.pid
@@ -44,7 +44,9 @@ final class HostProcessDriver: ContainerDriver {
     completion(.success(launch))
   }
 
-  func open(runtimeID: String) throws(HostFailure) {
+  func open(
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
+  ) throws(HostFailure) {
     try trying(to: "execute \(spec.arguments[0])") { () throws(Errno) in
       if let gate = gate.take() { _ = try gate.open() }
     }

@@ -4,8 +4,8 @@ import JSON
 import Linux
 import NodeAgentCore
 
-/// One run of `runc create` or `runc exec --detach`. Either makes a process and ends, whereupon the
-/// supervisor inherits that process. The loop goes on meanwhile.
+/// One asynchronous run of an OCI runtime that has runc's command line. After `create` and
+/// `exec --detach`, the pod supervisor becomes the parent of the new process.
 final class RuncCall {
   private let program: String
   private let context: SupervisorContext
@@ -49,38 +49,51 @@ final class RuncCall {
     return path + "/process.json"
   }
 
-  /// `words` begin with runc's verb.
+  /// Runs a command that creates a process. `words` start with the runtime's subcommand.
   func start(
     _ words: [String], id: String, root: String, _ wiring: Wiring,
     then completion: @escaping ContainerDriver.Completion
   ) throws(Errno) {
-    var specification = ProcessSpecification(program, ["--root", root])
-    specification.path = try context.runc.path(of: program)
-    specification.arguments += ["--log", path + "/log", "--log-format", "json"]
-    specification.arguments += words + ["--pid-file", path + "/pid"]
+    var arguments = words + ["--pid-file", path + "/pid"]
+    var descriptors: [Int32?] = [nil, nil, nil]
     switch wiring {
-    case .descriptors(let streams): specification.descriptors = streams.map { $0?.file.rawValue }
+    case .descriptors(let streams): descriptors = streams.map { $0?.file.rawValue }
     case .terminal:
       console = try Socket.listen(atPath: path + "/console")
       // The socket's own path may be too long for an address.
       let short = "/proc/\(Machine.processID)/fd/\(folder.rawValue)/console"
-      specification.arguments += ["--console-socket", short]
+      arguments += ["--console-socket", short]
     }
-    specification.arguments.append(id)
+    try run(arguments + [id], root: root, descriptors: descriptors) { [self] failure in
+      completion(failure.map { .failure($0) } ?? launch(by: words[0], id: id))
+    }
+    withExtendedLifetime(wiring) {}
+  }
+
+  /// Runs any subcommand. `completion` receives nil if it succeeds.
+  func run(
+    _ words: [String], root: String, descriptors: [Int32?] = [nil, nil, nil],
+    then completion: @escaping (HostFailure?) -> Void
+  ) throws(Errno) {
+    var specification = ProcessSpecification(program, ["--root", root])
+    specification.path = try context.runc.path(of: program)
+    specification.arguments += ["--log", path + "/log", "--log-format", "json"] + words
+    specification.descriptors = descriptors
     specification.environment = Self.environment
-    // It must not go on making what the next supervisor sweeps.
+    // It must not continue to create what the next pod supervisor removes.
     specification.deathSignal = .kill
     let runc = try Process.spawn(specification)
-    withExtendedLifetime(wiring) {}
     let timer = context.loop.schedule(after: .seconds(Self.limitSeconds)) { [self] in
-      context.tolerating("stop runc") { try cancel() }
-      completion(.failure(HostFailure("runc \(words[0]) timed out after \(Self.limitSeconds)s")))
+      context.tolerating("stop \(program)") { try cancel() }
+      completion(HostFailure("\(program) \(words[0]) timed out after \(Self.limitSeconds)s"))
     }
     running = (runc, timer)
     context.children.watch(runc.pid) { [self] exit in
       running = nil
       context.loop.cancel(timer)
-      completion(outcome(of: words[0], exit, id: id))
+      if exit == .exited(code: 0) { return completion(nil) }
+      let cause = lastError() ?? "\(program) exited with code \(exit.shellCode)"
+      completion(HostFailure("OCI runtime \(words[0]) failed: \(cause)"))
     }
   }
 
@@ -93,13 +106,7 @@ final class RuncCall {
     _ = try runc.wait()
   }
 
-  private func outcome(
-    of verb: String, _ exit: ProcessExit, id: String
-  ) -> Result<Launch, HostFailure> {
-    guard exit == .exited(code: 0) else {
-      let cause = lastError() ?? "runc exited with code \(exit.shellCode)"
-      return .failure(HostFailure("OCI runtime \(verb) failed: \(cause)"))
-    }
+  private func launch(by verb: String, id: String) -> Result<Launch, HostFailure> {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
       var launch = Launch(pid: pid, runtimeID: id)
@@ -111,7 +118,7 @@ final class RuncCall {
       return .success(launch)
     } catch {
       return .failure(
-        HostFailure("cannot monitor the container process after 'runc \(verb)': \(error)"))
+        HostFailure("cannot monitor the container process after '\(program) \(verb)': \(error)"))
     }
   }
 

@@ -4,8 +4,8 @@ import JSON
 import Linux
 import NodeAgentCore
 
-/// Runs a container by runc, which only makes processes here. Starting, signalling and removing
-/// them takes a few system calls each, and a run of runc takes 5 ms and more.
+/// Runs a container with runc, or with another OCI runtime that has the same command line. The
+/// driver signals and removes processes itself, because each run of runc takes at least 5 ms.
 final class RuncDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let oci: OCIContainer
@@ -14,7 +14,10 @@ final class RuncDriver: ContainerDriver {
   private let bundle: ContainerBundle
   private let cgroups: ContainerCgroups
   private var id = ""
-  private weak var creation: RuncCall?
+  /// False if the container was taken over from an earlier pod supervisor.
+  private var isCreatedHere = false
+  /// The `create` or `start` command that is running.
+  private weak var pending: RuncCall?
   private weak var gate: ReadSource?
 
   init(_ spec: ContainerSpec, _ oci: OCIContainer, _ context: SupervisorContext) throws(HostFailure)
@@ -41,27 +44,38 @@ final class RuncDriver: ContainerDriver {
     }
     // runc makes mount points under the mask that it inherits, and any user must get through them.
     CreationMask.set(0o022)
+    // Tools that read a pod's status expect 64 hexadecimal digits.
+    id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
+    isCreatedHere = true
     let ownMounts = try trying(to: "prepare \(folder.path)") { () throws(Errno) in
       try Files.makeFolders(folder.runcRoot)
+      try folder.writeRuntime(id: id, program: oci.runtime)
       return try TerminationMessage(oci, in: folder).makeMounts()
     }
     try cgroups.ensure(pod.orders.resources)
+    try cgroups.limitPIDs(to: pod.orders.pidsMax)
     try bundle.make(
       spec, in: sandbox, quality: pod.orders.oomQuality,
       mounts: VolumeDirectories(context.folder).bind(oci.mounts, container: spec.name) + ownMounts,
       processNamespace: namespaceOwner(in: sandbox, pod.record).map { "/proc/\($0)/ns/pid" })
-    // Tools that read a pod's status expect 64 hexadecimal digits.
-    let id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
-    let program = try OCIRuntime.program()
+    let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
       let call = try RuncCall(program, context, of: folder)
       try call.start(["create", "--bundle", bundle.path], id: id, root: folder.runcRoot, wiring) {
-        [bundle] outcome in
-        if case .success(let launch) = outcome { bundle.keepSeccompFilter(of: launch.pid) }
+        [self] outcome in
+        // Other runtimes may load the filter only after `start`.
+        if case .success(let launch) = outcome, isWaitingInRunc {
+          bundle.keepSeccompFilter(of: launch.pid)
+        }
         completion(outcome)
       }
-      creation = call
+      pending = call
     }
+  }
+
+  /// The path of the runtime that created the container.
+  private func program() throws(HostFailure) -> String {
+    try OCIRuntime.path(of: folder.runtime?.program ?? RuntimeHandlers.runc)
   }
 
   /// The process whose PID namespace the container joins, if it joins one.
@@ -86,12 +100,34 @@ final class RuncDriver: ContainerDriver {
     }
   }
 
-  /// Does what `runc start` does: a created container waits until it can write one byte into a
-  /// fifo, and runc takes it for running once that fifo is gone.
-  func open(runtimeID: String) throws(HostFailure) {
+  private var fifo: String { "\(folder.runcRoot)/\(id)/exec.fifo" }
+
+  /// Whether runc created the container and has not started it. The program's name is no evidence:
+  /// it may be a wrapper for runc, or crun installed as runc, whose FIFO works differently.
+  private var isWaitingInRunc: Bool {
+    Files.exists(fifo) && Files.exists("\(folder.runcRoot)/\(id)/state.json")
+  }
+
+  func open(
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
+  ) throws(HostFailure) {
     id = runtimeID
-    let fifo = "\(folder.runcRoot)/\(id)/exec.fifo"
-    guard Files.exists(fifo) else { return }
+    if isWaitingInRunc { return try readFIFO() }
+    guard isCreatedHere || !hasExecuted else { return }
+    let program = try program()
+    try trying(to: "run \(program)") { () throws(Errno) in
+      let call = try RuncCall(program, context)
+      try call.run(["start", id], root: folder.runcRoot) { failure in
+        if let failure { onFailure(failure) }
+      }
+      pending = call
+    }
+  }
+
+  /// Does what `runc start` does: a created container waits until it can write one byte into a
+  /// FIFO, and runc considers it running once that FIFO is removed.
+  private func readFIFO() throws(HostFailure) {
+    let fifo = fifo
     gate = try trying(to: "start the container") { () throws(Errno) in
       try ReadSource(Files.open(fifo, [.read, .nonblocking]), loop: context.loop) { [self] _ in
         gate?.cancel()
@@ -116,7 +152,7 @@ final class RuncDriver: ContainerDriver {
         "width": .number(JSONNumber(Int64(columns))), "height": .number(JSONNumber(Int64(rows))),
       ]
     }
-    let program = try OCIRuntime.program()
+    let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
       let call = try RuncCall(program, context)
       let words = ["exec", "--detach", "--process", try call.file(of: .object(process))]
@@ -132,7 +168,7 @@ final class RuncDriver: ContainerDriver {
 
   func cancel() throws(Errno) {
     gate?.cancel()
-    try creation?.cancel()
+    try pending?.cancel()
   }
 
   /// `runc delete` would not do: it forgets the control groups of a `create` that was killed.

@@ -1,0 +1,208 @@
+import Base
+public import CommandKit
+import ImageStoreCore
+import NodeAgent
+import NodeAgentCore
+import Objects
+import Registry
+
+/// The node agent's flags for resource reservations, node registration, image garbage collection
+/// and runtime handlers. They have the names and syntax of the kubelet's flags, where it has them.
+struct NodeFlags {
+  let values: FlagValues
+
+  private static let memoryDefault = "20%:512Mi"
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "system-reserved", .repeated,
+      help: "cpu, memory, ephemeral-storage and pid reserved for the host, such as "
+        + "cpu=500m,memory=1Gi; an empty value reserves nothing (default, if no memory is "
+        + "reserved: the smaller of 20% of the host's memory and 512Mi)")
+    flags.declare(
+      "kube-reserved", .repeated,
+      help: "resources reserved for Keelson's components, in the same format as "
+        + "--system-reserved; the two reservations are added")
+    flags.declare(
+      "pod-max-pids", .text, default: "50%",
+      help: "maximum number of processes and threads in each pod, or a percentage of the host's "
+        + "PIDs; -1 for no limit")
+    flags.declare(
+      "max-pods", .integer, default: "\(NodeResources().podsMax)",
+      help: "maximum number of pods on this node")
+    flags.declare(
+      "node-labels", .repeated,
+      help: "comma-separated KEY=VALUE labels to add when the Node object is created")
+    flags.declare(
+      "register-with-taints", .repeated,
+      help: "comma-separated KEY=VALUE:EFFECT taints to add when the Node object is created")
+    let images = ImageCollectionPolicy()
+    flags.declare(
+      "image-gc-high-threshold", .integer, default: "\(images.highPercent)",
+      help: "disk usage in percent at which image garbage collection starts; 100 disables it")
+    flags.declare(
+      "image-gc-low-threshold", .integer, default: "\(images.lowPercent)",
+      help: "disk usage in percent at which image garbage collection stops")
+    flags.declare(
+      "minimum-image-ttl-duration", .duration, default: "2m",
+      help: "minimum time that an image must be unused before it is garbage collected")
+    flags.declare(
+      "runtime-handler", .repeated,
+      help: "RuntimeClass handler as NAME=PATH, where PATH is the absolute path of an OCI "
+        + "runtime; can be repeated; runc, crun and nvidia are found automatically")
+    flags.declare(
+      "default-runtime", .text,
+      help: "runtime handler for containers of pods that have no RuntimeClass (default: runc, "
+        + "or crun if runc is not installed)")
+  }
+
+  func apply(to configuration: inout AgentConfiguration) throws(BadFlag) {
+    configuration.resources = try resources()
+    configuration.registration.labels = try labels()
+    configuration.registration.taints = try taints()
+    configuration.imageCollection = try imageCollection()
+    configuration.runtimeHandlers = try runtimeHandlers()
+  }
+
+  private func resources() throws(BadFlag) -> NodeResources {
+    var resources = NodeResources()
+    for flag in ["system-reserved", "kube-reserved"] {
+      for (name, amount) in try pairs(flag, example: "cpu=500m,memory=1Gi") {
+        guard let resource = NodeResources.Resource(rawValue: name) else {
+          throw BadFlag(
+            "--\(flag): cannot reserve \"\(name)\": expected cpu, memory, ephemeral-storage or pid")
+        }
+        guard resources.reserve(resource, amount) else {
+          throw BadFlag(
+            "--\(flag): invalid amount \"\(amount)\" for \(name): expected a non-negative "
+              + "quantity, such as cpu=500m, memory=1Gi or pid=1000")
+        }
+      }
+    }
+    let isDisabled = values.isGiven("system-reserved") && values.list("system-reserved").isEmpty
+    if !isDisabled, !resources.reserves(.memory) {
+      _ = resources.reserve(.memory, Self.memoryDefault)
+    }
+    let pids = values.text("pod-max-pids")
+    if pids != "-1", pids != "0" {
+      guard let limit = Threshold(pids) else {
+        throw BadFlag("--pod-max-pids: expected a number such as 4096, a percentage, or -1")
+      }
+      resources.podPIDsMax = limit
+      resources.requiresPIDLimits = values.isGiven("pod-max-pids")
+    }
+    if resources.reserves(.pid) { resources.requiresPIDLimits = true }
+    resources.podsMax = values.integer("max-pods")
+    guard (1...Int64(Int32.max)).contains(resources.podsMax) else {
+      throw BadFlag("--max-pods: must be between 1 and \(Int32.max)")
+    }
+    return resources
+  }
+
+  /// The control plane rejects restricted labels too. This check gives the user an early error.
+  private func labels() throws(BadFlag) -> [String: String] {
+    var labels: [String: String] = [:]
+    for (key, value) in try pairs("node-labels", example: "disk=ssd") {
+      guard LabelSyntax.isQualifiedName(key), LabelSyntax.isValue(value) else {
+        throw BadFlag(
+          "--node-labels: invalid label \"\(key)=\(value)\": names and values can have up to 63 "
+            + "letters, digits, '-', '_' and '.', and must start and end with a letter or digit")
+      }
+      guard !NodeLabels.isRestricted(key) else {
+        throw BadFlag(
+          "--node-labels: a node is not allowed to set the label \(key); use the prefix "
+            + "node.kubernetes.io/ or your own domain, or set the label with 'kubectl label node'")
+      }
+      labels[key] = value
+    }
+    return labels
+  }
+
+  private func taints() throws(BadFlag) -> [Taint] {
+    var taints: [Taint] = []
+    for entry in values.list("register-with-taints") {
+      let parts = entry.split(atLast: ":")
+      let pair = parts?.before.split(atFirst: "=")
+      let (key, value) = (String(pair?.before ?? parts?.before ?? ""), String(pair?.after ?? ""))
+      guard let effect = Taint.Effect(rawValue: String(parts?.after ?? "")),
+        LabelSyntax.isQualifiedName(key), LabelSyntax.isValue(value)
+      else {
+        throw BadFlag(
+          "--register-with-taints: invalid taint \"\(entry)\": expected KEY=VALUE:EFFECT or "
+            + "KEY:EFFECT, where EFFECT is NoSchedule, PreferNoSchedule or NoExecute")
+      }
+      guard !taints.contains(where: { $0.key == key && $0.effect == effect }) else {
+        throw BadFlag("--register-with-taints: \(key):\(effect.rawValue) is listed more than once")
+      }
+      taints.append(Taint(key: key, value: value, effect: effect))
+    }
+    return taints
+  }
+
+  private func imageCollection() throws(BadFlag) -> ImageCollectionPolicy {
+    var policy = ImageCollectionPolicy()
+    policy.highPercent = values.integer("image-gc-high-threshold")
+    policy.lowPercent = values.integer("image-gc-low-threshold")
+    policy.idleTimeMin = values.duration("minimum-image-ttl-duration")
+    guard (0...100).contains(policy.highPercent) else {
+      throw BadFlag("--image-gc-high-threshold: must be between 0 and 100")
+    }
+    guard (0..<policy.highPercent).contains(policy.lowPercent) else {
+      throw BadFlag(
+        "--image-gc-low-threshold: must be at least 0 and less than --image-gc-high-threshold "
+          + "(\(policy.highPercent))")
+    }
+    guard policy.idleTimeMin >= .zero else {
+      throw BadFlag("--minimum-image-ttl-duration: must not be negative")
+    }
+    return policy
+  }
+
+  private func runtimeHandlers() throws(BadFlag) -> RuntimeHandlers {
+    var handlers = RuntimeHandlers.wellKnown
+    for (name, path) in try pairs("runtime-handler", example: "youki=/usr/local/bin/youki") {
+      guard NameSyntax.isDNSLabel(name[...].utf8), name != RuntimeClass.process.rawValue else {
+        throw BadFlag(
+          "--runtime-handler: invalid name \"\(name)\": use lowercase letters, digits and '-'; "
+            + "the name \"process\" is reserved")
+      }
+      guard path.hasPrefix(bytes: "/") else {
+        throw BadFlag("--runtime-handler: the program of \(name) must be an absolute path")
+      }
+      handlers.programs[name] = path
+    }
+    let name = values.text("default-runtime")
+    guard name.isEmpty || handlers.programs[name] != nil else {
+      throw BadFlag(
+        "--default-runtime: unknown runtime handler \"\(name)\": expected one of "
+          + handlers.programs.keys.sorted().joined(separator: ", ")
+          + ", or define it with --runtime-handler")
+    }
+    handlers.defaultName = name.isEmpty ? nil : name
+    return handlers
+  }
+
+  /// Reads a list of KEY=VALUE entries, sorted by key. As with the kubelet, spaces are ignored and
+  /// the last value of a key is used.
+  private func pairs(_ flag: String, example: String) throws(BadFlag) -> [(String, String)] {
+    func trimmed(_ text: Substring) -> String {
+      String(String(text.drop { $0 == " " }.reversed().drop { $0 == " " }).reversed())
+    }
+    var pairs: [String: String] = [:]
+    for entry in values.list(flag) {
+      guard let parts = entry.split(atFirst: "=") else {
+        throw BadFlag("--\(flag): invalid entry \"\(entry)\": expected a value such as \(example)")
+      }
+      pairs[trimmed(parts.before)] = trimmed(parts.after)
+    }
+    return pairs.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+  }
+}
+
+extension AgentFlags {
+  /// Throws if one of the flags that `NodeFlags` declares is invalid.
+  public func validateNodeFlags() throws(BadFlag) {
+    var unused = AgentConfiguration(node: "", folder: "", address: "", executable: "")
+    try NodeFlags(values: values).apply(to: &unused)
+  }
+}

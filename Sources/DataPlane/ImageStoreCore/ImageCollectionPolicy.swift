@@ -1,0 +1,17 @@
+/// The settings of image garbage collection. The defaults are the kubelet's.
+public struct ImageCollectionPolicy: Equatable, Sendable {
+  /// The disk usage at which collection starts; 100 disables it.
+  public var highPercent: Int64 = 85
+  /// The disk usage at which collection stops.
+  public var lowPercent: Int64 = 80
+  /// The minimum time for which an image is kept after its last use.
+  public var idleTimeMin = Duration.seconds(120)
+
+  public init() {}
+
+  public func starts(atUsedPercent used: Double) -> Bool {
+    highPercent < 100 && used >= Double(highPercent)
+  }
+
+  public func continues(atUsedPercent used: Double) -> Bool { used > Double(lowPercent) }
+}

@@ -1,0 +1,25 @@
+import Base
+import Linux
+import NodeAgentCore
+
+extension AppArmorProfile {
+  /// Loads the default profile into the kernel, replacing the version of any other release. It
+  /// waits for a child process, so no other thread may reap children at the same time.
+  static func load() throws(HostFailure) {
+    guard let parser = Process.find("apparmor_parser", path: ProgramRun.searchPath) else {
+      throw HostFailure(
+        "apparmor_parser is not installed; install it (on Debian: apt-get install apparmor) and "
+          + "restart the node agent")
+    }
+    let run = try ProgramRun(
+      ProcessSpecification(parser, ["--replace", "--skip-cache", "--quiet"]), input: Bytes(text),
+      patience: .seconds(60))
+    guard run.hasSucceeded else { throw HostFailure("apparmor_parser failed: \(run.complaint)") }
+  }
+
+  /// Selects the profile for programs that this thread, or a child that it forks, executes.
+  static func selectForExec(_ name: String?) throws(Errno) {
+    try Files.open("/proc/thread-self/attr/apparmor/exec", .write)
+      .write(Bytes("exec \(name ?? "unconfined")"))
+  }
+}
