@@ -49,6 +49,13 @@ def rsyslog():
     return cached("rsyslog", unpack)
 
 
+def firewalls():
+    """Returns a directory with the packages of ufw and firewalld. Installing them would start services."""
+    return cached("firewalls", lambda directory: subprocess.run(
+        ["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "ufw", "firewalld", "python3-firewall",
+         "python3-nftables"], cwd=directory, check=True))
+
+
 def kubectl(version):
     """Returns the path of a stock kubectl."""
     requirement = KUBECTL_WHEELS[version]

@@ -125,7 +125,7 @@ class Life(lab.Case):
             for path in glob.glob(f"{folder}/{pattern}"):
                 os.kill(int(Path(path).read_text().split()[0]), signal.SIGKILL)
         done = self.cluster.down("--purge", "--dir", f"{os.path.relpath(folder)}/")
-        self.assertRegex(done.stderr, "^Warning: .* may remain: pod .*clingy.*\n$")
+        self.assertRegex(done.stderr, "^Warning: cannot clean up .* on this host: pod .*clingy.*\n$")
         self.assertFalse(os.path.exists(folder))
         self.assertEqual(remains(folder, self.before), [])
         self.assertEqual(sorted(os.listdir(self.host / "inner")), ["one", "two"])
@@ -205,8 +205,8 @@ class Runtimes(lab.Case):
         folder = f"{lab.SCRATCH}/never"
         for command, text in {
             "up --runtime docker": '"containers" or "process"',
-            "up --cluster-cidr 10.1.0.0/24": "/8 to /17",
-            "up --node-cidr 10.1.0.0/28": "/8 to /25",
+            "up --cluster-cidr 10.1.0.0/24": "from 8 to 17",
+            "up --node-cidr 10.1.0.0/28": "from 8 to 25",
             "up --proxy-mode iptables": "auto, ipvs, nftables",
             "up --ipvs-scheduler fair": "rr, wrr",
             "up --overlay gre": "none, vxlan",

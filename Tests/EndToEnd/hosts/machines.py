@@ -37,6 +37,7 @@ OWN_ADDRESS, API_ADDRESS = "10.50.0.254", "10.50.0.100"
 REGISTRIES = json.dumps({"mirrors": {"docker.io": {"endpoint": [f"http://{OWN_ADDRESS}:5000"]}},
                          "disable-default-registry-endpoint": True})
 ROOT = "/"
+FIREWALLS = None  # The directory of the firewalls' Debian packages.
 # A pod's script gets the address of a Service by this. The test image's C library cannot look names up.
 FIND = "find() { nslookup -type=a $1.default.svc.cluster.local | sed -n 's/^Address: //p'; }; "
 
@@ -288,7 +289,8 @@ def inside(body):
 
 def main(body):
     """Returns what `body` returns, having run it on the machines' link."""
-    global ROOT
+    global ROOT, FIREWALLS
+    FIREWALLS = supplies.firewalls()
     if lab.WHOLE:
         ROOT = bootstrap.root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
     lab.KUBECTLS["1.37"], lab.IMAGES = supplies.kubectl("1.37"), supplies.images()

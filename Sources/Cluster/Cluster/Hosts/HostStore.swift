@@ -53,7 +53,7 @@ struct ClusterRecords: Sendable {
 struct HostStore {
   let client: StoreClient
 
-  private static let tokensPrefix = "/join-tokens/"
+  static let tokensPrefix = "/join-tokens/"
 
   init(_ client: StoreClient) {
     self.client = client

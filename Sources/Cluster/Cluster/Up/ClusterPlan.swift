@@ -58,11 +58,19 @@ public struct ClusterPlan: Hashable, Sendable {
     /// Nodes ask at the clients' port where the member has none for them.
     func nodeURL(at host: IPv4Address) -> String { Self.url(host, nodePort ?? clientPort) }
 
+    /// The port in `nodeURL(at:)`.
+    func portForNodes(at host: IPv4Address) -> UInt16 {
+      Self.port(nodePort ?? clientPort, at: host)
+    }
+
+    private static func url(_ host: IPv4Address, _ number: UInt16) -> String {
+      "https://\(host):\(port(number, at: host))"
+    }
+
     /// On any address but loopback a Service's node port could take the member's traffic, so there
     /// the member listens below their range.
-    private static func url(_ host: IPv4Address, _ port: UInt16) -> String {
-      let isContested = !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(port))
-      return "https://\(host):\(isContested ? port - 3000 : port)"
+    private static func port(_ number: UInt16, at host: IPv4Address) -> UInt16 {
+      !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
 
     init(name: String, clientPort: UInt16, peerPort: UInt16) {

@@ -23,6 +23,9 @@ struct ClusterStart {
   /// Whether components that are already running are restarted.
   var restarts = false
 
+  /// The free disk space that a new cluster requires.
+  static let freeBytesMin: UInt64 = 512 << 20
+
   /// The plan that runs now.
   func run() async throws -> ClusterPlan {
     try preflight()
@@ -38,6 +41,7 @@ struct ClusterStart {
     try writeFiles(of: plan)
     if let earlier { try endOutdated(from: earlier, to: plan) }
     try AddOnProcesses(plan: plan, folder: folder).endOutdated()
+    HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
     let arrival = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
     try await arrival.checkStanding()
     try await arrival.addMember()
@@ -48,6 +52,10 @@ struct ClusterStart {
         try await awaitProcesses(plan)
       }
       try await arrival.announce()
+      let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
+      if let result = try await check.run(timeout: .seconds(20)) {
+        steps.done("pod network", result)
+      }
     }
     // One that was being killed when it was first looked at is gone by now; what it left running is
     // taken over.
@@ -86,7 +94,7 @@ struct ClusterStart {
         advice: "use --dir to choose a writable directory")
     }
     let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) of disk space is free"
-    if space.availableBytes < 512 << 20 {
+    if space.availableBytes < Self.freeBytesMin {
       guard Files.exists(folder.clusterFile) else {
         throw CommandError(
           "\(shortage), but 512 MiB are required",

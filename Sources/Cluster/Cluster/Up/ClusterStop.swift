@@ -64,8 +64,17 @@ struct ClusterStop {
     }
     if !plan.isStoreOnly { try releaseHost(processes) }
     if let network {
+      try PodNetworkCheck.removeLeftovers(in: folder)
+      try PodRoutes(plan)?.remove()
       try network.remove()
       steps.done("network", "removed all network namespaces, links, routes and rules")
+    }
+    do {
+      try HostFirewall(plan: plan, directory: folder).remove(steps: steps)
+    } catch {
+      throw CommandError(
+        "cannot remove the cluster's rules from the host firewall: \(error)",
+        advice: "fix the error, then run 'keelson down' again to finish the cleanup")
     }
   }
 

@@ -17,6 +17,7 @@ final class Supervise {
   private let boot: String
   private let lock: FileDescriptor
   private let certificates: CertificateWatch
+  private let firewall: FirewallMonitor
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private var processes: [String: Supervised] = [:]
@@ -62,6 +63,7 @@ final class Supervise {
     self.loop = loop
     self.logger = logger
     certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
+    firewall = FirewallMonitor(directory: folder, logger: logger)
     do throws(Errno) {
       try Files.makeFolders(folder.logs)
       lock = try Files.open(folder.superviseLock, [.write, .create], mode: 0o600)
@@ -101,22 +103,31 @@ final class Supervise {
           self?.readAgain()
         }
         self?.startSuccessors()
+        if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
+          self?.firewall.check()
+          self?.updatePodRoutes()
+        }
       }
       _ = try watch.add(folder.run)
+      if Files.exists(folder.pki) { _ = try watch.add(folder.pki) }
       self.watch = watch
     } catch {
       throw .system("watch \(folder.run)", error)
     }
     try readTable()
+    updatePodRoutes()
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
     let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
+    let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
     loop.run { isStopping }
+    polls.cancel()
     rotations.cancel()
     repairs.cancel()
   }
 
   /// The bridge belongs to no node, so no proxy or agent looks after its table.
   private func repairNetwork() {
+    updatePodRoutes()
     do {
       let network = try ClusterPlan.read(folder)?.activeNetwork(in: folder)
       if try network?.restoreWayOut() == true {
@@ -138,6 +149,14 @@ final class Supervise {
       } catch {
         logger.warn("failed to rotate a log", ["path": folder.log(of: name), "error": error])
       }
+    }
+  }
+
+  private func updatePodRoutes() {
+    do {
+      try ClusterPlan.read(folder).flatMap(PodRoutes.init)?.synchronize(in: folder)
+    } catch {
+      logger.warn("failed to update the routes to the pods of other hosts", ["error": "\(error)"])
     }
   }
 

@@ -53,7 +53,7 @@ struct NetworkInspector: Sendable {
     return NetworkProbe.Answer()
   }
 
-  private static func connect(to endpoint: IPEndpoint) throws(Errno) {
+  static func connect(to endpoint: IPEndpoint) throws(Errno) {
     let socket = try Socket.connect(to: SocketAddress(endpoint))
     var epoll = try Epoll()
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []

@@ -12,7 +12,7 @@ public struct ProgramRun {
   public static let searchPath =
     (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
   /// Each stream is cut off after this.
-  static let keptBytesMax = 1 << 20
+  public static let keptBytesMax = 1 << 20
   private static let complaintLengthMax = 300
 
   /// Runs the program. After `patience` it is killed with all that it has started.
@@ -41,7 +41,7 @@ public struct ProgramRun {
   public var hasSucceeded: Bool { exit == .exited(code: 0) }
 
   /// The first line of its errors, or else its exit code.
-  var complaint: String {
+  public var complaint: String {
     errors.text.prefix(Self.complaintLengthMax).split(byte: "\n").first.map(String.init)
       ?? "exit code \(exit.shellCode)"
   }

@@ -16,12 +16,16 @@ public struct PodLink: Equatable, Sendable {
   /// when the pod may have learnt it already.
   public static let gatewayHardwareAddress: [UInt8] = [0x02, 0x00, 0xA9, 0xFE, 0x01, 0x01]
   /// DHCP clients and monitors are commonly told to leave `veth*` alone.
-  static let namePrefix = "vethkp"
+  public static let namePrefix = "vethkp"
   private static let nameLengthMax = 15
 
   public init(_ attachment: PodAttachment) {
-    name = String((Self.namePrefix + attachment.sandboxID).prefix(Self.nameLengthMax))
-    ports = attachment.ports
+    self.init(sandboxID: attachment.sandboxID, ports: attachment.ports)
+  }
+
+  public init(sandboxID: String, ports: [PortMapping]) {
+    name = String((Self.namePrefix + sandboxID).prefix(Self.nameLengthMax))
+    self.ports = ports
   }
 
   /// Returns the host's address on every pod's link: 169.254.1.1 or fe80::1.

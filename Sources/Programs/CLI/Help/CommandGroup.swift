@@ -19,7 +19,8 @@ struct CommandGroup {
       title: "Applications", common: [.apply, .get, .delete, .compose, .app],
       others: [.image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
     CommandGroup(
-      title: "Troubleshooting", common: [.why, .logs, .exec, .top, .page], others: [.gone, .net]),
+      title: "Troubleshooting", common: [.doctor, .why, .logs, .exec, .top, .page],
+      others: [.gone, .net]),
     CommandGroup(title: "Store", common: [.store, .reconcile], others: []),
     CommandGroup(
       title: "Other", common: [.addOn, .version], others: [.registry, .completion, .simulate]),

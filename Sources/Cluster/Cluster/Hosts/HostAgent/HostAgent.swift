@@ -32,6 +32,7 @@ actor HostAgent: LoopActor {
   /// The concurrent jobs. Each raw value completes the log message "failed to ...".
   private enum Job: String, CaseIterable {
     case following = "watch the store"
+    case joinTokens = "watch the join tokens"
     case certificates = "renew certificates"
     case processes = "restart processes with the current store and API server addresses"
   }
@@ -85,6 +86,7 @@ actor HostAgent: LoopActor {
     case .following:
       try await follow()
       return .zero
+    case .joinTokens: return try await watchJoinTokens()
     case .certificates: return try await renewCertificates(hasNews: hasNews)
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)
@@ -149,6 +151,31 @@ actor HostAgent: LoopActor {
       records.apply(batch.events)
       known = try await take(records, from: client, of: plan, after: known)
     }
+  }
+
+  /// Keeps `JoinTokenExpiry` up to date on a control plane host.
+  private func watchJoinTokens() async throws -> Duration? {
+    let plan = try ClusterPlan.existing(in: folder)
+    guard plan.roles.contains(.controlPlane) else { return nil }
+    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    do {
+      let prefix = Bytes(HostStore.tokensPrefix)
+      let revision = try await store.client.range(RangeRequest(prefix: prefix)).header?.revision
+      var request = WatchCreateRequest(prefix: prefix, startRevision: (revision ?? 0) + 1)
+      request.progressNotify = true
+      var batches = store.client.watch(request).makeAsyncIterator()
+      try await JoinTokenExpiry(folder).update(from: store)
+      while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints,
+        let batch = try await batches.next(isolation: self)
+      {
+        if !batch.events.isEmpty { try await JoinTokenExpiry(folder).update(from: store) }
+      }
+    } catch {
+      await store.client.close()
+      throw error
+    }
+    await store.client.close()
+    return .zero
   }
 
   private struct Known {

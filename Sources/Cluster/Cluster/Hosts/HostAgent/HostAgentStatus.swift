@@ -6,8 +6,8 @@ import StoreClient
 
 /// A host's place in its cluster, as `keelson status` shows it.
 struct HostAgentStatus {
-  private let process: ProcessStatus?
-  private let state: String
+  let process: ProcessStatus?
+  let state: String
   let isHealthy: Bool
 
   /// Returns nil for a cluster on one host.

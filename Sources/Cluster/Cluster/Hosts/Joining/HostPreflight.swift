@@ -74,31 +74,44 @@ struct HostPreflight {
     }
   }
 
-  private func ofNode(_ peer: IPv4Address?) throws -> [String] {
-    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
-    var lacks: [String] = []
+  /// The reasons why this host cannot run pods as containers. They also apply to a running node.
+  func nodeProblems() throws -> [CommandError] {
+    var problems: [CommandError] = []
     let runtime = OCIRuntime.isInstalled("crun") ? "crun" : "runc"
     let missing = [(runtime, runtime), ("nft", "nftables")].filter {
       Process.find($0.0, path: ProgramRun.searchPath) == nil
     }
-    if !missing.isEmpty {
-      let (programs, packages) = (missing.map(\.0), missing.map(\.1))
-      lacks.append(
-        "\(programs.joined(separator: " and ")) not found: run apt-get install -y "
-          + packages.joined(separator: " "))
-    } else if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
-      lacks.append(obstacle.message)
+    if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
+      problems.append(
+        missing.isEmpty
+          ? CommandError(obstacle.message)
+          : CommandError(
+            "\(missing.map(\.0).joined(separator: " and ")) not found",
+            advice: "run apt-get install -y " + missing.map(\.1).joined(separator: " ")))
     }
     if plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS {
-      lacks.append("the kernel has no IPVS support: run modprobe ip_vs")
+      problems.append(CommandError("the kernel has no IPVS support", advice: "run modprobe ip_vs"))
     }
+    // The bridge of a running cluster is a network of the host, so it would count as an overlap.
+    if try plan.activeNetwork(in: folder)?.stands() != true,
+      let objection = try plan.overlapOnThisHost()
+    {
+      let command = plan.membership == nil ? "up" : "init"
+      problems.append(
+        CommandError(
+          objection,
+          advice: "remove that network, or run 'keelson \(command)' with a different --cluster-cidr"
+        ))
+    }
+    return problems
+  }
+
+  private func ofNode(_ peer: IPv4Address?) throws -> [String] {
+    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
+    var lacks = try nodeProblems().map { $0.message + ($0.advice.isEmpty ? "" : ": " + $0.advice) }
     var kernel = try NetlinkSocket(.route)
     if try kernel.link(named: BridgeLayout.name) != nil {
       lacks.append("a single-host cluster is using this host's network: run 'keelson down'")
-    }
-    if let objection = try plan.overlapOnThisHost() {
-      lacks.append(
-        objection + ": remove that network, or run 'keelson init' with a different --cluster-cidr")
     }
     if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append(

@@ -16,6 +16,7 @@ extension Command {
       "agent-flag", .repeated,
       help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
         + "the cluster's agent flag of the same name")
+    flags.declareFirewallRules(default: "as on the control plane host")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -61,8 +62,8 @@ private struct Joining {
         "invalid join token: expected groups of 6, "
           + "20 and 32 hexadecimal digits separated by dots")
     }
-    _ = try (values.roles(), values.address("address"))
     agentFlags = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
+    _ = try (values.roles(), values.address("address"), values.addsFirewallRules())
     self.values = values
     self.loop = loop
     self.token = token
@@ -114,6 +115,7 @@ private struct Joining {
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.take(api: offer["api"])
     plan.place(membership)
+    if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }
     return plan
   }
 }

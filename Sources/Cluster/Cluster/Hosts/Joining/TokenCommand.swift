@@ -110,7 +110,10 @@ struct Tokens {
           name: name, uid: try await store.records().allHosts(historyIn: folder)[name]?.uid)
       }
       try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
+      try await JoinTokenExpiry(folder).update(from: store)
     }
+    // The token may be used before the cluster supervisor has opened the port.
+    HostFirewall(plan: plan, directory: folder).synchronize(steps: nil)
     let flag = roles == .node ? "" : " --roles \(roles == .all ? "all" : roles.description)"
     return "keelson join \(membership.host.address) \(token)" + flag
       + (name.map { " --name \($0.shellWord)" } ?? "")

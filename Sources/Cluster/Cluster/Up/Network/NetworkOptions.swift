@@ -10,6 +10,7 @@ struct NetworkOptions {
   let proxyMode: ProxyMode??
   let scheduler: IPVSScheduler?
   let enforcesPolicies: Bool?
+  let addsFirewallRules: Bool?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -24,6 +25,7 @@ struct NetworkOptions {
       help: "IPVS load-balancing algorithm for Services (default wrr, weighted round robin)")
     flags.declare(
       "policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
+    flags.declareFirewallRules(default: "on")
   }
 
   init(_ values: FlagValues) throws(BadFlag) {
@@ -32,6 +34,7 @@ struct NetworkOptions {
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
     enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
+    addsFirewallRules = try values.addsFirewallRules()
   }
 
   func apply(to plan: inout NetworkPlan) {
@@ -39,5 +42,22 @@ struct NetworkOptions {
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }
     if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
+    if let addsFirewallRules { plan.addsFirewallRules = addsFirewallRules }
+  }
+}
+
+extension FlagSet {
+  mutating func declareFirewallRules(default value: String) {
+    declare(
+      "firewall-rules", .text,
+      help: "add rules for the cluster's traffic to this host's iptables, ufw or firewalld "
+        + "firewall: on or off (default \(value))")
+  }
+}
+
+extension FlagValues {
+  /// The value of `--firewall-rules`, or nil if the flag is not given.
+  func addsFirewallRules() throws(BadFlag) -> Bool? {
+    isGiven("firewall-rules") ? try isOn("firewall-rules") : nil
   }
 }

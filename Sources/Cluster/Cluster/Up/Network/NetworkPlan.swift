@@ -18,6 +18,8 @@ struct NetworkPlan: Hashable, Sendable {
   var proxyMode: ProxyMode?
   var scheduler = IPVSScheduler.wrr
   var enforcesPolicies = true
+  /// Whether Keelson adds rules for the cluster's traffic to this host's firewall.
+  var addsFirewallRules = true
 
   /// Leaves room for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 25
@@ -43,6 +45,7 @@ struct NetworkPlan: Hashable, Sendable {
     proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
     self.scheduler = scheduler
     enforcesPolicies = json["policy"] != false
+    addsFirewallRules = json["firewallRules"] != false
   }
 
   var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
@@ -54,7 +57,7 @@ struct NetworkPlan: Hashable, Sendable {
       "ipv6": ipv6?.json ?? .null,
       "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
       "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
-      "policy": .bool(enforcesPolicies),
+      "policy": .bool(enforcesPolicies), "firewallRules": .bool(addsFirewallRules),
     ]
   }
 }

@@ -35,6 +35,16 @@ struct NetworkStatus {
 
   var isHealthy: Bool { daemons.allSatisfy { $0.readiness == .ready && $0.report?.failure == nil } }
 
+  /// The proxies and DNS servers that are not ready, or that report a failure or a missing route.
+  var problems: [(process: String, state: String)] {
+    daemons.flatMap { daemon in
+      let states = [
+        daemon.readiness == .ready ? nil : daemon.readiness.text, daemon.report?.failure,
+      ]
+      return (states.compactMap(\.self) + (daemon.report?.problems ?? [])).map { (daemon.name, $0) }
+    }
+  }
+
   var rows: [[String]] {
     daemons.map { daemon in
       let state = [daemon.readiness.text] + (daemon.report.map(Self.facts) ?? [])

@@ -8,6 +8,9 @@ extension NFTablesPlan {
     served: BalancingRules.served.name, endpoints: BalancingRules.endpoints.name
   )
 
+  /// The sets that together contain every node port and external address, in both proxy modes.
+  public static let externalFrontendSets = [SourceRules.keeping.name, SourceRules.hiding.name]
+
   /// Returns those of the endpoints to which no slot of the frontend leads.
   public static func missing(
     _ wanted: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]

@@ -1,0 +1,58 @@
+import Base
+import CommandKit
+
+/// One result of a check of `keelson doctor`.
+enum Finding {
+  case passed(String)
+  /// A limitation that does not affect the exit code.
+  case warning(String, fix: String)
+  case failed(String, fix: String)
+}
+
+/// Prints the findings of `keelson doctor` as they are made, and counts the problems.
+struct DoctorReport {
+  private(set) var failureCount = 0
+  private var warningCount = 0
+
+  private static let (statusWidth, nameWidth) = (6, 14)
+
+  var summary: String {
+    guard failureCount + warningCount > 0 else { return "No problems found." }
+    return "Failures: \(failureCount). Warnings: \(warningCount)."
+  }
+
+  /// Runs a check. An error counts as a failure, and the remaining checks still run.
+  mutating func check(_ name: String, _ body: () async throws -> [Finding]) async {
+    do {
+      add(name, try await body())
+    } catch let error as CommandError {
+      add(name, [.failed(error.message, fix: error.advice)])
+    } catch {
+      add(name, [.failed("cannot run this check: \(error)", fix: "")])
+    }
+  }
+
+  mutating func add(_ name: String, _ findings: [Finding]) {
+    for finding in findings {
+      switch finding {
+      case .passed(let text): Self.show("ok", name, text, fix: "")
+      case .warning(let text, let fix):
+        warningCount += 1
+        Self.show("WARN", name, text, fix: fix)
+      case .failed(let text, let fix):
+        failureCount += 1
+        Self.show("FAIL", name, text, fix: fix)
+      }
+    }
+  }
+
+  private static func show(_ status: String, _ name: String, _ text: String, fix: String) {
+    func padded(_ text: String, _ width: Int) -> String {
+      text + String(repeating: " ", count: max(1, width - text.count))
+    }
+    let lines = text.split(byte: "\n").map(String.init) + (fix.isEmpty ? [] : ["-> " + fix])
+    say(
+      padded(status, statusWidth) + padded(name, nameWidth)
+        + lines.joined(separator: "\n" + padded("", statusWidth + nameWidth)))
+  }
+}

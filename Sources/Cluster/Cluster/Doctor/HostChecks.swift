@@ -1,0 +1,103 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// The checks of `keelson doctor` that need no running cluster.
+struct HostChecks {
+  /// Nil if the directory contains no cluster.
+  let plan: ClusterPlan?
+  let directory: ClusterDirectory
+
+  func run(into report: inout DoctorReport) async {
+    await report.check("containers") { try containers() }
+    await report.check("disk") { try disk() }
+    await report.check("ports") { try ports() }
+    await report.check("firewall") { try firewall() }
+  }
+
+  private func containers() throws -> [Finding] {
+    if let plan, !plan.roles.contains(.node) { return [] }
+    let usesProcesses = plan?.nodeSettings.runtime == .process
+    guard Machine.userID == 0 || plan?.nodeSettings.runtime == .containers, !usesProcesses else {
+      return [
+        .warning(
+          "pods run directly on the host, without containers, Services or cluster DNS",
+          fix: "to use containers, create the cluster as root with --runtime containers")
+      ]
+    }
+    var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [])
+    planned.nodeSettings.runtime = .containers
+    var findings = try HostPreflight(plan: planned, folder: directory).nodeProblems().map {
+      Finding.failed($0.message, fix: $0.advice)
+    }
+    if findings.isEmpty, plan?.network.isOn == false {
+      findings.append(
+        .failed(
+          "the cluster has no pod network, so Services and cluster DNS do not work",
+          fix: "run 'keelson up', which prints the reason on its 'network' line"))
+    }
+    return findings.isEmpty ? [.passed("the host meets the requirements for pods")] : findings
+  }
+
+  private func disk() throws -> [Finding] {
+    var path = directory.path
+    while !Files.exists(path), path.utf8.count > 1 { path = Files.folder(of: path) }
+    let space = try Files.space(path)
+    let text =
+      "\(mebibytes(space.availableBytes)) of \(mebibytes(space.totalBytes)) free in \(path)"
+    let fix = "free up disk space; pods are evicted when the disk is almost full"
+    if space.availableBytes < ClusterStart.freeBytesMin { return [.failed(text, fix: fix)] }
+    return [space.availableBytes < space.totalBytes / 10 ? .warning(text, fix: fix) : .passed(text)]
+  }
+
+  /// Finds other programs on the ports of components that are not running.
+  private func ports() throws -> [Finding] {
+    guard let plan else { return [] }
+    let processes = try ClusterProcesses(folder: directory)
+    let taken = try plan.listeners.filter {
+      try processes.process($0.process) == nil && !Socket.isFree($0.port, at: .loopbackV4)
+    }
+    return taken.map {
+      .failed(
+        "port \($0.port), required by \($0.process), is in use",
+        fix: "stop the process that 'ss -ltnp sport = :\($0.port)' shows")
+    }
+  }
+
+  private func firewall() throws -> [Finding] {
+    guard Machine.userID == 0 else { return [] }
+    var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [ClusterPlan.nodeName(0)])
+    if plan == nil { planned.network.isOn = true }
+    guard planned.membership != nil || planned.network.isOn else { return [] }
+    let rules = try ClusterTraffic(planned, directory: directory).rules
+    let updates = try FirewallTable.present().map { try $0.table.update(to: rules) }
+      .filter { !$0.rules.isEmpty }
+    guard !updates.isEmpty else {
+      return [.passed("no iptables, ufw or firewalld rules drop packets by default")]
+    }
+    let names = HostFirewall.names(of: updates)
+    guard planned.network.addsFirewallRules else {
+      return [
+        .warning(
+          "the host uses \(names), and the cluster runs with --firewall-rules off",
+          fix: "allow the cluster's traffic yourself ('keelson help firewalls'), "
+            + "or run 'keelson up --firewall-rules on'")
+      ]
+    }
+    guard plan != nil, try ClusterProcesses(folder: directory).isSupervised() else {
+      return [.passed("the host uses \(names); 'keelson up' adds the rules that the cluster needs")]
+    }
+    let outdated = updates.filter { $0.script != nil }
+    guard outdated.isEmpty else {
+      return [
+        .failed(
+          "the cluster's rules in \(HostFirewall.names(of: outdated)) are missing or out of date",
+          fix: "run 'keelson up'; for the cause, see \(directory.log(of: "supervise"))")
+      ]
+    }
+    return [.passed(HostFirewall.summary(of: updates).joined(separator: "\n"))]
+  }
+}

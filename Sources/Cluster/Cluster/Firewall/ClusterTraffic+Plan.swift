@@ -1,0 +1,96 @@
+import AddOnBundles
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import NodeAgentCore
+
+extension ClusterTraffic {
+  /// Describes the traffic that the cluster needs on this host now.
+  init(_ plan: ClusterPlan, directory: ClusterDirectory) throws {
+    self.init()
+    let addOnPorts = try AddOnHost.enabled(plan, in: directory).compactMap {
+      try $0.host.installation()?.port
+    }.filter { $0 != 0 }
+    podPorts = plan.apiServers.map(\.port) + addOnPorts
+    if !plan.nodes.isEmpty { podPorts.append(Membership.agentPort) }
+    let hosts = try plan.otherHosts(in: directory)
+    if plan.membership != nil {
+      addPeers(hosts, of: plan, addOnPorts: addOnPorts)
+      if try plan.roles.contains(.controlPlane) && JoinTokenExpiry(directory).isInFuture() {
+        joinPort = Membership.keeperPort
+      }
+    }
+    guard let network = plan.activeNetwork(in: directory) else { return }
+    interfaces = plan.nodes.isEmpty ? [] : [PodLink.namePrefix + "*"]
+    if !plan.nodes.isEmpty, plan.network.overlay == .vxlan { interfaces.append(Overlay.tunnelName) }
+    if network.bridge != nil {
+      interfaces.append(BridgeLayout.name)
+      peers = [
+        Peers(
+          "the nodes on \(BridgeLayout.name)", ranges: [network.nodeRanges[0]],
+          interface: BridgeLayout.name,
+          tcp: plan.members.map { $0.portForNodes(at: network.hostAddress) },
+          udp: plan.network.overlay == .vxlan ? [Overlay.tunnelPort] : [])
+      ]
+    }
+    for (pods, services) in zip(plan.clusterRanges, plan.serviceRanges) {
+      networks.append(Network(pods: pods, services: services, of: plan, hosts: hosts))
+      frontends += try NFTablesReader.ipvsFrontends(pods.family)
+    }
+  }
+
+  /// All hosts get the same lists, because the rules also accept outgoing connections.
+  private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
+    guard let own = plan.membership?.host else { return }
+    func ranges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }
+    let member = ClusterPlan.Member(of: own, hasNodePort: !plan.hasOneAuthority)
+    let tcp = [
+      member.portForNodes(at: own.address), Membership.apiPort, Membership.keeperPort,
+      Membership.agentPort,
+    ]
+    peers = [
+      Peers(
+        "the cluster's hosts", ranges: ranges(hosts), tcp: tcp + addOnPorts,
+        udp: plan.network.overlay == .vxlan ? [Overlay.tunnelPort] : [])
+    ]
+    guard own.roles.isServer else { return }
+    peers.append(
+      Peers(
+        "store and control plane hosts", ranges: ranges(hosts.filter(\.roles.isServer)),
+        tcp: [member.clientPort, member.peerPort],
+        udp: plan.membership?.apiAddress == nil ? [] : [Membership.keeperPort]))
+  }
+}
+
+extension ClusterTraffic.Network {
+  fileprivate init(pods: IPRange, services: IPRange, of plan: ClusterPlan, hosts: [Host]) {
+    self.init(pods: pods, services: services)
+    usesPlugins = plan.nodeSettings.usesCNIPlugins
+    let nodes = plan.nodeRanges.filter { $0.family == pods.family }
+    guard plan.membership != nil else {
+      local = [pods] + nodes
+      return
+    }
+    if !plan.nodes.isEmpty { local = plan.podRanges(ofNode: 0).filter { $0.family == pods.family } }
+    guard plan.network.overlay == .hostRoutes else { return }
+    // The host list has no IPv6 addresses, so the hosts' IPv6 subnet is used instead.
+    remote = [pods] + (pods.family == .v4 ? hosts.map { IPRange(only: .v4($0.address)) } : nodes)
+  }
+}
+
+extension ClusterPlan {
+  /// The cluster's other hosts, as last recorded in the cluster directory.
+  func otherHosts(in directory: ClusterDirectory) throws -> [Host] {
+    guard let membership else { return [] }
+    return try HostHistory(in: directory, adding: ClusterRecords())
+      .includingMissing(membership.servers).hosts.filter { $0.name != membership.host.name }
+  }
+}
+
+extension NodeSettings {
+  var usesCNIPlugins: Bool {
+    let flag = "--cni-conf-dir="
+    return agentFlags.last { $0.hasPrefix(bytes: flag) }.map { $0 != flag } == true
+  }
+}

@@ -1,0 +1,85 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+
+/// Keeps Keelson's firewall rules up to date when a firewall is reloaded or enabled, and when
+/// hosts, join tokens, add-ons or node ports change.
+///
+/// It starts a process only after such a change. The exception is iptables-legacy, which reports no
+/// changes and is therefore listed at every full check.
+final class FirewallMonitor {
+  private let directory: ClusterDirectory
+  private let logger: Logger
+  private var generation: UInt32?
+  private var nextFullCheck = Machine.now()
+  /// The state in which each table was last found to be up to date.
+  private var verified: [FirewallTable: State] = [:]
+  private var lastErrors: [FirewallTable?: String] = [:]
+
+  private struct State: Equatable {
+    let version: [Bytes]?
+    let rules: [FirewallRule]
+  }
+
+  /// The interval at which `poll` must be called.
+  static let pollInterval = Duration.seconds(1)
+  private static let fullCheckInterval = Duration.seconds(10)
+  /// The names of the files in `run` and `pki` whose changes require a `check`.
+  static let inputFiles = ["processes.json", "host-history.json", JoinTokenExpiry.fileName]
+
+  init(directory: ClusterDirectory, logger: Logger) {
+    self.directory = directory
+    self.logger = logger
+  }
+
+  func poll() {
+    guard Machine.userID == 0 else { return }
+    if Machine.now() >= nextFullCheck {
+      nextFullCheck = Machine.now() + Self.fullCheckInterval
+      verified = verified.filter { $0.value.version != nil && lastErrors[$0.key] == nil }
+      check()
+    } else if NFTablesReader.generation() != generation {
+      check()
+    }
+  }
+
+  func check() {
+    guard Machine.userID == 0 else { return }
+    generation = NFTablesReader.generation()
+    loggingErrors(of: nil) {
+      let tables = try FirewallTable.present()
+      guard !tables.isEmpty, let plan = try ClusterPlan.read(directory) else { return }
+      let firewall = HostFirewall(plan: plan, directory: directory)
+      guard firewall.isManaged else { return }
+      let rules = try firewall.wantedRules()
+      for (table, version) in tables where verified[table] != State(version: version, rules: rules)
+      {
+        // After an error, this delays the next attempt until the next full check.
+        verified[table] = State(version: version, rules: rules)
+        loggingErrors(of: table) {
+          let update = try firewall.synchronize(table)
+          guard update.script != nil else { return }
+          // A reload could bring back the version that lacked the rules.
+          verified[table] = nil
+          logger.info(
+            "updated the cluster's rules in the host firewall",
+            ["firewall": update.firewall, "rules": update.rules.count])
+        }
+      }
+    }
+  }
+
+  /// Logs a repeated error only once.
+  private func loggingErrors(of table: FirewallTable?, _ body: () throws -> Void) {
+    do {
+      try body()
+      lastErrors[table] = nil
+    } catch {
+      guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else { return }
+      logger.warn(
+        "failed to update the cluster's rules in the host firewall", ["error": "\(error)"])
+    }
+  }
+}

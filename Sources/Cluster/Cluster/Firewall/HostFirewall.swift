@@ -1,0 +1,95 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// Keelson's rules in the firewalls of this host.
+struct HostFirewall {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+
+  /// This file exists while the cluster may have rules. Without it, Keelson's chains belong to
+  /// another cluster on this host.
+  private var marker: String { directory.run + "/firewall-rules" }
+
+  /// Whether the cluster has traffic that a firewall can block, and may add rules for it.
+  var isManaged: Bool {
+    Machine.userID == 0 && plan.network.addsFirewallRules
+      && (plan.membership != nil || plan.network.isOn)
+  }
+
+  func wantedRules() throws -> [FirewallRule] {
+    isManaged ? try ClusterTraffic(plan, directory: directory).rules : []
+  }
+
+  /// Updates the rules in one table. The plan is read again under the lock, so that a concurrent
+  /// update cannot restore older rules.
+  func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
+    try change(table) {
+      try HostFirewall(plan: try .existing(in: directory), directory: directory).wantedRules()
+    }
+  }
+
+  /// Adds, updates or removes the rules in all tables, and prints the result. A failure is only a
+  /// warning, because the administrator may have allowed the traffic already.
+  func synchronize(steps: Steps?) {
+    do {
+      guard isManaged else { return try remove(steps: steps) }
+      var updates: [FirewallUpdate] = []
+      for (table, _) in try FirewallTable.present() {
+        do {
+          updates.append(try synchronize(table))
+        } catch {
+          complain("Warning: cannot add the cluster's rules to the host firewall: \(error)")
+        }
+      }
+      for (index, line) in Self.summary(of: updates).enumerated() {
+        steps?.done(index == 0 ? "firewall" : "", line)
+      }
+    } catch {
+      complain("Warning: cannot update the host firewall: \(error)")
+    }
+  }
+
+  /// Removes the rules from all tables.
+  func remove(steps: Steps?) throws {
+    guard Files.exists(marker) else { return }
+    let updates = try FirewallTable.present().map { try change($0.table) { [] } }
+    try Files.removeTree(marker)
+    let changed = updates.filter { $0.script != nil }
+    if !changed.isEmpty {
+      steps?.done("firewall", "removed the cluster's rules from \(Self.names(of: changed))")
+    }
+  }
+
+  /// Describes the rules: one line for the firewalls and chains, then one for each kind of traffic.
+  static func summary(of updates: [FirewallUpdate]) -> [String] {
+    let used = updates.filter { !$0.rules.isEmpty }
+    guard !used.isEmpty else { return [] }
+    let rules = used.flatMap(\.rules)
+    let chains = distinct(rules.map(\.chain.rawValue)).joined(separator: ", ")
+    return ["added to \(names(of: used)): \(chains) (to disable: --firewall-rules off)"]
+      + distinct(rules.compactMap(\.purpose)).map { "allowed: " + $0 }
+  }
+
+  static func names(of updates: [FirewallUpdate]) -> String {
+    distinct(updates.map(\.firewall)).joined(separator: " and ")
+  }
+
+  private static func distinct(_ strings: [String]) -> [String] {
+    var seen: Set<String> = []
+    return strings.filter { seen.insert($0).inserted }
+  }
+
+  private func change(_ table: FirewallTable, to rules: () throws -> [FirewallRule]) throws
+    -> FirewallUpdate
+  {
+    let lock = try Files.open(directory.run + "/firewall.lock", [.write, .create], mode: 0o600)
+    try lock.lock()
+    defer { extendLifetime(lock) }
+    let update = try table.update(to: try rules())
+    if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }
+    if let script = update.script { try table.apply(script) }
+    return update
+  }
+}

@@ -1,0 +1,30 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// The file that records when the last join token expires. Until then, a control plane host's
+/// firewall accepts connections to the bootstrap server from any address.
+struct JoinTokenExpiry {
+  static let fileName = "join-token-expiry"
+  private let directory: ClusterDirectory
+
+  init(_ directory: ClusterDirectory) {
+    self.directory = directory
+  }
+
+  private var path: String { directory.run + "/" + Self.fileName }
+
+  func isInFuture() throws -> Bool {
+    guard Files.exists(path), let milliseconds = Int64(try Files.read(path).text) else {
+      return false
+    }
+    return Machine.wallTime().milliseconds < milliseconds
+  }
+
+  /// Updates the file from the tokens in the store.
+  func update(from store: HostStore) async throws {
+    let latest = try await store.grants().values.map(\.end.milliseconds).max() ?? 0
+    try directory.withFilesLocked { try Files.update(path, to: Bytes("\(latest)")) }
+  }
+}

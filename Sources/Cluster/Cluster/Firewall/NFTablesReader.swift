@@ -1,0 +1,85 @@
+import Base
+import ClusterCore
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Reads the parts of the nftables ruleset that the host firewall rules depend on, over netlink.
+enum NFTablesReader {
+  /// `NFT_MSG_GETCHAIN` and `NFT_MSG_GETRULE`.
+  private static let (getChain, getRule): (UInt16, UInt16) = (0x0A04, 0x0A07)
+  /// The size of `struct nfgenmsg`.
+  private static let headerBytes = 4
+
+  /// A number that changes with every nftables transaction; nil if the kernel has no nftables.
+  static func generation() -> UInt32? {
+    do throws(Errno) {
+      var kernel = try NetlinkSocket(.netfilter)
+      return try kernel.answer(to: NFTQuery.generation, NFTQuery.generation(in:))
+    } catch {
+      return nil
+    }
+  }
+
+  /// Returns the names, policies and rule handles of those chains that exist. A nil family means
+  /// `inet`.
+  static func version(of chains: [String], in table: String, family: IPFamily?) throws(Errno)
+    -> [Bytes]
+  {
+    guard generation() != nil else { return [] }
+    var kernel = try NetlinkSocket(.netfilter)
+    let number: UInt8 = family == nil ? 1 : family == .v4 ? 2 : 10
+    let (header, tableName) = (Bytes([number, 0, 0, 0]), NetlinkAttribute(1, text: table))
+    var version: [Bytes] = []
+    for chain in chains {
+      let request = NetlinkMessage(
+        type: getChain, header: header, [tableName, NetlinkAttribute(3, text: chain)])
+      do throws(Errno) {
+        let policy = try kernel.answer(to: request) { try field(5, of: $0)?.value }
+        version += [Bytes(chain), policy ?? Bytes()]
+      } catch {
+        guard error == .notFound else { throw error }
+        continue
+      }
+      let rules = NetlinkMessage(
+        type: getRule, flags: .dump, header: header, [tableName, NetlinkAttribute(2, text: chain)])
+      version += try kernel.dump(rules, despiteChanges: true) { try field(3, of: $0)?.value }
+    }
+    return version
+  }
+
+  /// Returns the node ports and external addresses of the host's proxy if it uses IPVS. The IPVS
+  /// table is not used, because it also lists the services of other programs.
+  static func ipvsFrontends(_ family: IPFamily) throws(Errno) -> [ClusterTraffic.Frontend] {
+    var kernel = try NetlinkSocket(.netfilter)
+    var keys: [[UInt8]] = []
+    for set in NFTablesPlan.externalFrontendSets {
+      let request = NFTQuery.elements(
+        of: set, in: NFTablesPlan.tableName(for: .ipvs), family: family)
+      do throws(Errno) {
+        keys += try kernel.dump(request, despiteChanges: true, elementKeys).joined()
+      } catch {
+        guard error == .notFound else { throw error }
+      }
+    }
+    // A key is the address, the protocol and the port. Each is padded to a multiple of four bytes.
+    return keys.sorted { $0.lexicographicallyPrecedes($1) }.compactMap { key in
+      let rest = Array(key.suffix(8))
+      guard let address = IPAddress(octets: key.dropLast(8)),
+        let transport = IPProtocol(rawValue: rest[0])
+      else { return nil }
+      return .init(IPEndpoint(address, port: UInt16(rest[4]) << 8 | UInt16(rest[5])), transport)
+    }
+  }
+
+  private static func elementKeys(in message: NetlinkMessage) throws -> [[UInt8]]? {
+    try field(3, of: message)?.nested().compactMap {
+      try $0.nested()[type: 1]?.nested()[type: 1]?.value.array
+    }
+  }
+
+  private static func field(_ type: UInt16, of message: NetlinkMessage) throws -> NetlinkAttribute?
+  {
+    try message.attributes(after: headerBytes)[type: type]
+  }
+}

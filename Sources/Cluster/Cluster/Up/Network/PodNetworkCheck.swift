@@ -1,0 +1,154 @@
+import Base
+import ClusterCore
+import CommandKit
+import Daemons
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// Tests the pod network of this host with real packets from two temporary network namespaces.
+struct PodNetworkCheck {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  /// A connection that must succeed.
+  private struct Probe {
+    /// Completes the sentence "a test pod cannot ...".
+    let action: String
+    let run: () throws -> Void
+  }
+
+  /// The check fails only after this many attempts, however slow the host is.
+  private static let attemptsMin = 3
+
+  private static func workDirectory(_ directory: ClusterDirectory, site index: Int) -> String {
+    "\(directory.run)/network-check-\(index)"
+  }
+
+  /// Removes the routes and rules that an interrupted check has left in the host's namespace.
+  static func removeLeftovers(in directory: ClusterDirectory) throws {
+    try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0)).remove()
+  }
+
+  /// Returns a description of the result, or nil if the host has no pod network. Throws if a
+  /// connection still fails after `timeout`.
+  func run(timeout: Duration) async throws -> String? {
+    guard let network = plan.activeNetwork(in: directory), let first = network.sites.first,
+      let last = network.sites.last
+    else { return nil }
+    if plan.nodeSettings.usesCNIPlugins { return "not tested, because CNI plugins provide it" }
+    let lock = try Files.open(
+      directory.run + "/network-check.lock", [.write, .create], mode: 0o600)
+    try lock.lock()
+    defer { extendLifetime(lock) }
+    var networks: [Int: TestPodNetwork] = [:]
+    let result: Result<String, any Error>
+    do {
+      var pods: [(pod: TestPod, node: String)] = []
+      for site in [first, last] {
+        let testNetwork = try networks[site.index] ?? makeNetwork(at: site)
+        networks[site.index] = testNetwork
+        pods.append((try within(site) { try testNetwork.addPod() }, site.nodes[0]))
+      }
+      result = .success(try await test(pods, in: network, timeout: timeout))
+    } catch let failure as HostFailure {
+      result = .failure(
+        CommandError(
+          "cannot create a test pod to check the pod network: \(failure)",
+          advice: "fix the error, then run 'keelson up'"))
+    } catch {
+      result = .failure(error)
+    }
+    for site in network.sites { try within(site) { try networks[site.index]?.remove() } }
+    return try result.get()
+  }
+
+  private func makeNetwork(at site: ClusterNetwork.Site) throws -> TestPodNetwork {
+    let command = try ClusterCommands(plan, folder: directory).table[site.nodes[0]]?.command ?? []
+    let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
+    var settings = try flags.network()
+    // After a restart, NetworkPolicies may still apply to the old addresses of pods. Those are
+    // usually in the lower half of the range.
+    let range = settings.podRange
+    settings.podRange = range.part(1, prefixLength: range.prefixLength + 1) ?? range
+    let path = Self.workDirectory(directory, site: site.index)
+    try within(site) { try TestPodNetwork(settings, directory: path).remove() }
+    return TestPodNetwork(settings, directory: path)
+  }
+
+  private func within<Value>(_ site: ClusterNetwork.Site, _ body: () throws -> Value) throws
+    -> Value
+  {
+    guard let namespace = site.namespace else { return try body() }
+    return try Namespaces.within(network: namespace) { Result(catching: body) }.get()
+  }
+
+  private func test(
+    _ pods: [(pod: TestPod, node: String)], in network: ClusterNetwork, timeout: Duration
+  ) async throws -> String {
+    let api = IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443)
+    let obstacle = obstacleToAPI()
+    for (client, server) in [(pods[0], pods[1]), (pods[1], pods[0])] {
+      var probes = server.pod.addresses.map { address in
+        Probe(action: "connect to another test pod (\(address)) on \(server.node)") {
+          try client.pod.connect(to: server.pod, at: address)
+        }
+      }
+      probes.append(
+        Probe(action: "reach the cluster DNS server (\(network.nameServer))") {
+          // The server responds to this reverse lookup itself, whatever the cluster domain is.
+          let octets = api.address.octets.reversed().map { "\($0)." }.joined()
+          try client.pod.query(octets + "in-addr.arpa", at: network.nameServer)
+        })
+      if obstacle == nil {
+        probes.append(
+          Probe(action: "connect to the Service \"kubernetes\" (\(api))") {
+            try client.pod.connect(to: api)
+          })
+      }
+      for probe in probes { try await require(probe, on: client.node, timeout: timeout) }
+    }
+    return obstacle.map { "a test pod reached another pod and DNS; the API was not tested: \($0)" }
+      ?? "a test pod reached another pod, DNS and the API"
+  }
+
+  /// Returns the reason why a failure to reach the API would say nothing about the pod network.
+  private func obstacleToAPI() -> String? {
+    guard plan.apiServers.isEmpty else { return nil }
+    let servers = plan.others(with: .controlPlane)
+    let isReachable = servers.contains { host in
+      let endpoint = IPEndpoint(host.address, port: Membership.apiPort)
+      if case .success = Result(catching: { try TestPod.connectFromHost(to: endpoint) }) {
+        return true
+      }
+      return false
+    }
+    return isReachable ? nil : "this host cannot connect to any API server"
+  }
+
+  /// Retries, because the proxies may not have the newest routes and endpoints yet.
+  private func require(_ probe: Probe, on node: String, timeout: Duration) async throws {
+    let deadline = Machine.now() + timeout
+    for attempt in 1... {
+      guard case .failure(let error) = Result(catching: probe.run) else { return }
+      if attempt >= Self.attemptsMin, Machine.now() >= deadline {
+        throw CommandError(
+          "the pod network does not work: a test pod on \(node) cannot \(probe.action): "
+            + "\(error)".lowercased(), advice: remedy)
+      }
+      try await loop.sleep(for: .milliseconds(min(25 * attempt, 500)))
+    }
+  }
+
+  private var remedy: String {
+    guard plan.network.addsFirewallRules else {
+      return "run 'keelson up --firewall-rules on', or allow the cluster's traffic in the host "
+        + "firewall as described in 'keelson help firewalls'"
+    }
+    let place = plan.membership == nil ? "" : " on this host and on the control plane hosts"
+    return "look for firewall rules that drop the packets with 'nft list ruleset' and "
+      + "'iptables-save'\(place), and see 'keelson help firewalls'"
+  }
+}

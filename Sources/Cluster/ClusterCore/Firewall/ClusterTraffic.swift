@@ -1,0 +1,168 @@
+public import Base
+
+/// The traffic that a host's firewall must accept for the cluster to work.
+public struct ClusterTraffic: Sendable {
+  /// One entry for each IP family; empty if the host has no pod network.
+  public var networks: [Network] = []
+  /// The interfaces that only pods and nodes of the cluster can send on.
+  public var interfaces: [String] = []
+  /// The host's TCP ports that pods connect to.
+  public var podPorts: [UInt16] = []
+  /// The other nodes and hosts, grouped by the ports that they connect to.
+  public var peers: [Peers] = []
+  /// The TCP port that accepts joining hosts; nil while no join token is valid.
+  public var joinPort: UInt16?
+  /// The node ports and external addresses that IPVS serves.
+  public var frontends: [Frontend] = []
+
+  /// The address ranges of one IP family.
+  public struct Network: Sendable {
+    public let pods: IPRange
+    public let services: IPRange
+    /// The destinations that this host routes to its own pods and nodes.
+    public var local: [IPRange] = []
+    /// The addresses of other hosts' pods and nodes, if their packets arrive without encapsulation.
+    public var remote: [IPRange] = []
+    /// Whether CNI plugins create the pods' interfaces, whose names are then unknown.
+    public var usesPlugins = false
+
+    public init(pods: IPRange, services: IPRange) {
+      self.pods = pods
+      self.services = services
+    }
+  }
+
+  /// IPv4 clients that may connect to some of the host's ports.
+  public struct Peers: Sendable {
+    let name: String
+    let ranges: [IPRange]
+    let interface: String?
+    let ports: [FirewallRule.Ports]
+
+    public init(
+      _ name: String, ranges: [IPRange], interface: String? = nil, tcp: [UInt16], udp: [UInt16] = []
+    ) {
+      self.name = name
+      self.ranges = ranges
+      self.interface = interface
+      ports = Self.ports(.tcp, tcp) + Self.ports(.udp, udp)
+    }
+
+    /// Splits the ports into groups of 15, the limit of one iptables rule.
+    static func ports(_ transport: IPProtocol, _ numbers: [UInt16]) -> [FirewallRule.Ports] {
+      let sorted = Set(numbers).sorted()
+      return stride(from: 0, to: sorted.count, by: 15).map {
+        FirewallRule.Ports(transport: transport, numbers: Array(sorted[$0...].prefix(15)))
+      }
+    }
+  }
+
+  /// An address, protocol and port at which clients reach a Service.
+  public struct Frontend: Sendable {
+    let endpoint: IPEndpoint
+    let transport: IPProtocol
+
+    public init(_ endpoint: IPEndpoint, _ transport: IPProtocol) {
+      self.endpoint = endpoint
+      self.transport = transport
+    }
+  }
+
+  private static let podTraffic = "traffic from and between pods"
+  private static let serviceTraffic = "cluster IPs and cluster DNS from pods"
+  private static let publishedTraffic = "node ports, load balancer addresses and pods' host ports"
+  private static let outgoingTraffic = "connections from this host to the cluster"
+
+  public init() {}
+
+  public var rules: [FirewallRule] {
+    let join = joinPort.map {
+      FirewallRule(
+        chain: .input, family: .v4, ports: .init(transport: .tcp, numbers: [$0]),
+        purpose: "TCP \($0) from any address, while a join token is valid")
+    }
+    return networks.flatMap { forwardRules($0) + inputRules($0) + outputRules($0) }
+      + peers.flatMap(Self.rules) + frontends.compactMap(rule) + [join].compactMap(\.self)
+  }
+
+  private func forwardRules(_ network: Network) -> [FirewallRule] {
+    let base = FirewallRule(chain: .forward, family: network.pods.family)
+    var rules = interfaces.map { name in base.with(Self.podTraffic) { $0.interface = name } }
+    rules.append(base.with(nil) { ($0.source, $0.connection) = (network.pods, .established) })
+    for range in [network.pods] + network.local.filter({ !network.pods.contains($0) }) {
+      rules.append(base.with(nil) { ($0.destination, $0.connection) = (range, .established) })
+      rules.append(
+        base.with(Self.publishedTraffic) {
+          ($0.destination, $0.connection) = (range, .translated(from: nil))
+        })
+    }
+    for range in network.local {
+      if network.usesPlugins { rules.append(base.with(Self.podTraffic) { $0.source = range }) }
+      rules += network.remote.map { source in
+        base.with(Self.podTraffic) { ($0.source, $0.destination) = (source, range) }
+      }
+    }
+    return rules
+  }
+
+  /// Pods reach only Services and `podPorts`, so the host's other closed ports stay closed to them.
+  private func inputRules(_ network: Network) -> [FirewallRule] {
+    let base = FirewallRule(chain: .input, family: network.pods.family)
+    var senders = interfaces.map { name in base.with(nil) { $0.interface = name } }
+    if network.usesPlugins || !network.remote.isEmpty {
+      senders.append(base.with(nil) { $0.source = network.pods })
+    }
+    return senders.flatMap { sender in
+      [
+        sender.with(nil) { $0.connection = .established },
+        sender.with(Self.serviceTraffic) { $0.destination = network.services },
+        sender.with(Self.serviceTraffic) { $0.connection = .translated(from: network.services) },
+      ]
+        + Peers.ports(.tcp, podPorts).map { ports in
+          sender.with("TCP \(ports.list) from pods") { $0.ports = ports }
+        }
+    }
+  }
+
+  private func outputRules(_ network: Network) -> [FirewallRule] {
+    let base = FirewallRule(chain: .output, family: network.pods.family)
+    return interfaces.map { name in base.with(Self.outgoingTraffic) { $0.interface = name } }
+      + [network.pods, network.services].map { range in
+        base.with(Self.outgoingTraffic) { $0.destination = range }
+      }
+  }
+
+  private static func rules(for peers: Peers) -> [FirewallRule] {
+    peers.ports.flatMap { ports in
+      peers.ranges.flatMap { range in
+        [
+          FirewallRule(
+            chain: .input, family: .v4, interface: peers.interface, source: range, ports: ports,
+            purpose: "\(ports.transport) \(ports.list) from \(peers.name)"),
+          FirewallRule(
+            chain: .output, family: .v4, interface: peers.interface, destination: range,
+            ports: ports, purpose: outgoingTraffic),
+        ]
+      }
+    }
+  }
+
+  private func rule(for frontend: Frontend) -> FirewallRule? {
+    let address = frontend.endpoint.address
+    if networks.contains(where: { $0.services.contains(address) }) { return nil }
+    return FirewallRule(
+      chain: .services, family: address.family, destination: IPRange(only: address),
+      ports: .init(transport: frontend.transport, numbers: [frontend.endpoint.port]),
+      purpose: Self.publishedTraffic)
+  }
+}
+
+extension FirewallRule {
+  fileprivate func with(_ purpose: String?, _ change: (inout FirewallRule) -> Void) -> FirewallRule
+  {
+    var rule = self
+    rule.purpose = purpose
+    change(&rule)
+    return rule
+  }
+}

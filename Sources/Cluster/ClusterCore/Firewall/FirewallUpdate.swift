@@ -1,0 +1,9 @@
+/// The change that gives one firewall table exactly the rules that the cluster needs there.
+public struct FirewallUpdate: Sendable {
+  /// The name by which users know the firewall.
+  public let firewall: String
+  /// Keelson's rules in the table after the change.
+  public internal(set) var rules: [FirewallRule] = []
+  /// The input for `iptables-restore --noflush` or `nft -f`; nil if the table is up to date.
+  public internal(set) var script: String?
+}

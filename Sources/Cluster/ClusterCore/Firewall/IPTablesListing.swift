@@ -1,0 +1,112 @@
+public import Base
+
+/// The `filter` table of one IP family, as `iptables-save` prints it.
+public struct IPTablesListing: Sendable {
+  private let family: IPFamily
+  private var chains: [String: [Rule]] = [:]
+  private var chainsWithDropPolicy: Set<String> = []
+
+  private struct Rule: Sendable {
+    let text: String
+    /// The target of a rule that matches every packet; nil for any other rule.
+    let unconditionalTarget: String?
+
+    var dropsEverything: Bool { unconditionalTarget == "DROP" || unconditionalTarget == "REJECT" }
+
+    /// Keelson's chain, if this is one of Keelson's jumps.
+    var jump: FirewallChain? { text.removingPrefix("-j ").flatMap(FirewallChain.init(rawValue:)) }
+
+    init(_ text: String) {
+      self.text = text
+      var words = Self.words(in: text)[...]
+      if words.starts(with: ["-m", "comment", "--comment"]) { words = words.dropFirst(4) }
+      unconditionalTarget = words.first == "-j" ? words.dropFirst().first : nil
+    }
+
+    /// Splits at spaces outside double quotes.
+    private static func words(in text: String) -> [String] {
+      var (isQuoted, isEscaped) = (false, false)
+      return text.utf8.split { byte in
+        if byte == UInt8(ascii: "\""), !isEscaped { isQuoted.toggle() }
+        isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+        return byte == UInt8(ascii: " ") && !isQuoted
+      }.map { String(Substring($0)) }
+    }
+  }
+
+  public init(_ text: String, family: IPFamily) {
+    self.family = family
+    for line in text.split(byte: "\n") {
+      let words = line.split(byte: " ", maxSplits: 2).map(String.init)
+      guard words.count == 3 else { continue }
+      if words[0] == "-A" {
+        chains[words[1], default: []].append(Rule(words[2]))
+      } else if let name = words[0].removingPrefix(":") {
+        chains[name] = []
+        if words[1] == "DROP" { chainsWithDropPolicy.insert(name) }
+      }
+    }
+  }
+
+  /// Plans the change. Built-in chains that accept packets by default get no rules.
+  public func update(to wanted: [FirewallRule]) -> FirewallUpdate {
+    let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
+    var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")
+    let filtering = FirewallChain.hooks.filter(dropsByDefault)
+    update.rules = wanted.filter { $0.family == family && filtering.contains($0.chain.hook) }
+    var (declarations, changes, deletions): ([String], [String], [String]) = ([], [], [])
+    var used: [FirewallChain] = []
+    for chain in FirewallChain.allCases {
+      let (name, present) = (chain.rawValue, chains[chain.rawValue])
+      let texts = update.rules.filter { $0.chain == chain }.map(\.iptablesText)
+      let comment = checksumComment(of: texts)
+      if texts.isEmpty {
+        guard present != nil else { continue }
+        deletions.append("-X \(name)")
+      } else {
+        used.append(chain)
+        let hasChecksum = present?.last?.text.contains(bytes: comment) == true
+        if present?.count == texts.count + 1, hasChecksum { continue }
+        changes += (texts + ["-m comment --comment \(comment) -j RETURN"]).map {
+          "-A \(name) \($0)"
+        }
+      }
+      // Declaring a chain creates or flushes it.
+      declarations.append(":\(name) - [0:0]")
+    }
+    for hook in FirewallChain.hooks {
+      changes += jumpChanges(in: hook, to: used.filter { $0.hook == hook })
+    }
+    let lines = declarations + changes + deletions
+    if !lines.isEmpty {
+      update.script = (["*filter"] + lines + ["COMMIT\n"]).joined(separator: "\n")
+    }
+    return update
+  }
+
+  private func dropsByDefault(_ hook: String) -> Bool {
+    chainsWithDropPolicy.contains(hook) || chains[hook]?.contains(where: \.dropsEverything) == true
+  }
+
+  /// Places each jump as late as possible, so that the administrator's own rules, such as those in
+  /// DOCKER-USER or from `ufw deny`, take precedence.
+  private func jumpChanges(in hook: String, to used: [FirewallChain]) -> [String] {
+    let present = chains[hook] ?? []
+    var wanted = present.filter { $0.jump == nil }
+    for chain in used {
+      let position = wanted.firstIndex { Self.mustFollow($0, chain) } ?? wanted.count
+      wanted.insert(Rule("-j \(chain.rawValue)"), at: position)
+    }
+    guard wanted.map(\.text) != present.map(\.text) else { return [] }
+    return present.filter { $0.jump != nil }.map { "-D \(hook) \($0.text)" }
+      + wanted.enumerated().filter { $1.jump != nil }.map { "-I \(hook) \($0 + 1) \($1.text)" }
+  }
+
+  /// Whether a rule would drop the packets that the chain accepts, or log them as blocked.
+  private static func mustFollow(_ rule: Rule, _ chain: FirewallChain) -> Bool {
+    // ufw-before-input drops packets for a load balancer address, because it is not local.
+    let prefixes = chain == .services ? ["ufw-", "ufw6-"] : ["ufw-after-", "ufw6-after-"]
+    return rule.dropsEverything
+      || prefixes.contains { rule.unconditionalTarget?.hasPrefix(bytes: $0) == true }
+  }
+}

@@ -1,0 +1,82 @@
+import Base
+import ClusterCore
+import Testing
+
+@Suite struct `Firewall listings` {
+  let rules: [FirewallRule]
+
+  init() throws {
+    var traffic = ClusterTraffic()
+    traffic.interfaces = ["vethkp*"]
+    traffic.podPorts = Array(1...16)
+    traffic.networks = [
+      .init(
+        pods: try #require(IPRange("10.244.0.0/16")),
+        services: try #require(IPRange("10.96.0.0/16")))
+    ]
+    traffic.frontends = try ["192.0.2.1", "10.96.0.7"].map {
+      .init(IPEndpoint(try #require(IPAddress($0)), port: 30_080), .udp)
+    }
+    rules = traffic.rules
+  }
+
+  func script(_ listing: String, _ rules: [FirewallRule]) -> [String] {
+    let update = IPTablesListing(listing, family: .v4).update(to: rules)
+    return (update.script ?? "").split(byte: "\n").map(String.init)
+  }
+
+  @Test func `a table that accepts by default is not changed`() {
+    let listing = #"""
+      :INPUT ACCEPT [0:0]
+      -A INPUT -s 192.0.2.9/32 -j DROP
+      -A INPUT -m comment --comment "a \" -j DROP" -j ACCEPT
+      """#
+    #expect(script(listing, rules).isEmpty)
+  }
+
+  @Test func `the jump follows specific rules and precedes a final reject`() {
+    let listing = """
+      :FORWARD ACCEPT [0:0]
+      -A FORWARD -j KEELSON-FORWARD
+      -A FORWARD -j DOCKER-USER
+      -A FORWARD -m comment --comment "deny the rest" -j REJECT --reject-with icmp-host-prohibited
+      """
+    #expect(
+      script(listing, rules).suffix(3) == [
+        "-D FORWARD -j KEELSON-FORWARD", "-I FORWARD 2 -j KEELSON-FORWARD", "COMMIT",
+      ])
+  }
+
+  @Test func `only external frontends are opened, before the chains of ufw`() {
+    let listing = """
+      :INPUT DROP [0:0]
+      -A INPUT -j ufw-before-input
+      -A INPUT -j ufw-after-input
+      """
+    let lines = script(listing, rules)
+    #expect(
+      lines.filter { $0.contains("30080") } == [
+        "-A KEELSON-SERVICES -d 192.0.2.1/32 -p udp -m multiport --dports 30080 -j ACCEPT"
+      ])
+    #expect(
+      lines.filter { $0.hasPrefix("-I") } == [
+        "-I INPUT 1 -j KEELSON-SERVICES", "-I INPUT 3 -j KEELSON-INPUT",
+      ])
+    // iptables-extensions(8): multiport takes up to 15 ports.
+    #expect(lines.contains("-A KEELSON-INPUT -i vethkp+ -p tcp -m multiport --dports 16 -j ACCEPT"))
+  }
+
+  @Test func `a chain is rewritten only if a rule is missing`() {
+    let added = script(":FORWARD DROP [0:0]", rules).filter { $0.hasPrefix("-A") }
+    let head = [":FORWARD DROP [0:0]", ":KEELSON-FORWARD - [0:0]", "-A FORWARD -j KEELSON-FORWARD"]
+    #expect(script((head + added).joined(separator: "\n"), rules).isEmpty)
+    let repair = script((head + added.dropFirst()).joined(separator: "\n"), rules)
+    #expect(repair.filter { $0.hasPrefix("-A") } == added)
+  }
+
+  @Test func `a table that firewalld owns is recognized`() {
+    let owned = "table inet firewalld { # handle 3 progname firewalld\n\tflags owner,persist\n}"
+    #expect(FirewalldListing(owned).isLocked)
+    #expect(!FirewalldListing("table inet firewalld { # handle 3\n}").isLocked)
+  }
+}
