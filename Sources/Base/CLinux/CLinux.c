@@ -621,6 +621,22 @@ clinux_crc32c_step clinux_crc32c_instruction(void) {
   const unsigned needed = bit_SSE4_2 | bit_PCLMUL;
   return __get_cpuid(1, &a, &b, &c, &d) && (c & needed) == needed ? crc32c_step : NULL;
 }
+#elif defined(__aarch64__)
+__attribute__((target("crc"))) static uint32_t crc32c_step(uint32_t state, const void *bytes,
+                                                           long count) {
+  const unsigned char *next = bytes;
+  for (; count >= 8; count -= 8, next += 8) {
+    uint64_t word;
+    memcpy(&word, next, sizeof word);
+    state = __builtin_arm_crc32cd(state, word);
+  }
+  for (; count > 0; count--) state = __builtin_arm_crc32cb(state, *next++);
+  return state;
+}
+
+clinux_crc32c_step clinux_crc32c_instruction(void) {
+  return getauxval(AT_HWCAP) & HWCAP_CRC32 ? crc32c_step : NULL;
+}
 #else
 clinux_crc32c_step clinux_crc32c_instruction(void) { return NULL; }
 #endif

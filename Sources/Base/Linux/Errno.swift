@@ -69,7 +69,7 @@ extension Errno: CustomStringConvertible {
 /// The text before the first zero byte.
 func text(ofCString characters: [CChar]) -> String {
   let end = characters.firstIndex(of: 0) ?? characters.count
-  return String(decoding: characters[..<end].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+  return String(decoding: characters[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
 /// The value of a CLinux call, which answers a negated errno where it failed.

@@ -46,7 +46,7 @@ func takeLibraryReason() -> String {
     unsafe ERR_error_string_n(code, pointer.baseAddress, pointer.count)
   }
   let end = buffer.firstIndex(of: 0) ?? buffer.count
-  let text = String(decoding: buffer[..<end].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+  let text = String(decoding: buffer[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   // error:0A000086:SSL routines::certificate verify failed
   guard let colon = text.lastIndex(of: ":") else { return text }
   return String(text[text.index(after: colon)...])

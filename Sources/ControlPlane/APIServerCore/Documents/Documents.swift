@@ -40,8 +40,14 @@ enum Documents {
   private static let version: JSONValue = [
     "major": "1", "minor": "33", "gitVersion": .string("v1.33.0+keelson-\(ProductVersion.text)"),
     "gitCommit": "", "gitTreeState": "clean", "buildDate": "1970-01-01T00:00:00Z",
-    "goVersion": "", "compiler": "swift", "platform": "linux/amd64",
+    "goVersion": "", "compiler": "swift", "platform": .string(platform),
   ]
+
+  #if arch(arm64)
+    private static let platform = "linux/arm64"
+  #else
+    private static let platform = "linux/amd64"
+  #endif
 
   /// meta/v1 RootPaths: where there is something to read.
   private static func paths(_ serving: Serving) -> Bytes {
