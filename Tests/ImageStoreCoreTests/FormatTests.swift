@@ -53,6 +53,43 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
   }
 
+  @Test func `an index falls back to the 32-bit architecture`() throws {
+    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Reading {
+      let entries = platforms.enumerated().map { index, platform in
+        let (name, variant) = platform.cut(at: "/")
+        return """
+          {"digest":"\(digest(1))","size":\(index),
+          "platform":{"architecture":"\(name)","variant":"\(variant ?? "")"}}
+          """
+      }
+      let index = #"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#
+      return try ImageManifest.read(Bytes(index), for: Platform(architecture: host))
+    }
+    let second = ImageManifest.Reading.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
+    #expect(try choice(for: "amd64", among: "arm64", "386") == second)
+    #expect(try choice(for: "amd64", among: "386", "amd64/v2") == second)
+    #expect(try choice(for: "arm64", among: "arm/v6", "arm/v7", "386") == second)
+    #expect(try choice(for: "arm64", among: "arm/v7", "arm64/v8") == second)
+  }
+
+  @Test func `damaged ELF headers do not trap`() {
+    var sample = [UInt8](repeating: 0, count: 120) + Array("/lib/ld.so\0".utf8)
+    sample.replaceSubrange(0..<6, with: Array("\u{7F}ELF".utf8) + [2, 1])
+    for (offset, value) in [(32, 64), (54, 56), (56, 1), (64, 3), (72, 120), (96, 11)] {
+      sample[offset] = UInt8(value)
+    }
+    func interpreter(of file: [UInt8]) -> String? {
+      ELFProgram.interpreter { count, offset in Bytes(file).dropFirst(Int(offset)).prefix(count) }
+    }
+    #expect(interpreter(of: sample) == "/lib/ld.so")
+    var random = PRNG(seed: 1)
+    for _ in 0..<1000 {
+      var file = sample
+      for _ in 0...random.below(8) { file[4 + random.below(116)] = [0, 1, 0xFF][random.below(3)] }
+      #expect((interpreter(of: file)?.utf8.count ?? 0) <= file.count)
+    }
+  }
+
   @Test func `an index may hold what is no image for this host`() throws {
     let own = Platform.host.architecture
     let fields = [

@@ -28,7 +28,7 @@ import Testing
     let expected = [
       TarEntry(path: TarPath("d"), kind: .folder, mode: 0o700),
       TarEntry(path: Self.long, kind: .file(sizeBytes: 5), mode: 0o4755),
-      TarEntry(path: TarPath("l"), kind: .symbolicLink(to: Self.long.description), mode: 0o777),
+      TarEntry(path: TarPath("l"), kind: .symbolicLink(to: Self.long.bytes), mode: 0o777),
     ]
     for step in [1, 7, 511, 512, 513, 1 << 20] {
       let found = try read(Self.sample, by: step)
@@ -51,7 +51,56 @@ import Testing
     let cases = [
       "/../../a": ["a"], "./a//b/../c/": ["a", "c"], "a/\u{301}b": ["a", "\u{301}b"], "..\0x": [],
     ]
-    for (text, parts) in cases { #expect(TarPath(text).parts == parts) }
+    for (text, parts) in cases { #expect(TarPath(text).parts.map(\.text) == parts) }
+  }
+
+  /// Returns an archive with one file that has these PAX records and contents.
+  private static func sparse(_ records: [String], _ contents: String) -> Bytes {
+    let text = records.map { "\($0.utf8.count + 15) GNU.sparse.\($0)\n" }.joined()
+    let pax = TarWriter.file(TarPath("pax"), sizeBytes: Int64(text.utf8.count), mode: 0)
+    var header = pax.header.array
+    header[156] = UInt8(ascii: "x")
+    let sum = String(TarHeader.checksum(of: header), radix: 8)
+    header.replaceSubrange(148..<156, with: (sum + "        ").utf8.prefix(8))
+    let file = TarWriter.file(TarPath("f"), sizeBytes: Int64(contents.utf8.count), mode: 0)
+    return Bytes(joining: [
+      Bytes(header), Bytes(text), pax.padding, file.header, Bytes(contents), file.padding,
+    ])
+  }
+
+  private static func block(_ text: String) -> String {
+    text + String(repeating: "\0", count: 512 - text.utf8.count)
+  }
+
+  @Test func `all three PAX sparse formats give the same holes`() throws {
+    for archive in [
+      Self.sparse(["size=9", "offset=2", "numbytes=1", "offset=5", "numbytes=1"], "ab"),
+      Self.sparse(["size=9", "map=2,1,5,1"], "ab"),
+      Self.sparse(["major=1", "realsize=9"], Self.block("2\n2\n1\n5\n1\n") + "ab"),
+    ] {
+      var (reader, events) = (TarReader(), [TarReader.Event]())
+      for offset in 0..<archive.count {
+        try reader.receive(archive[offset..<offset + 1], into: &events)
+      }
+      #expect(
+        events == [
+          .begin(TarEntry(path: TarPath("f"), kind: .file(sizeBytes: 9), mode: 0)),
+          .hole(sizeBytes: 2), .contents("a"), .hole(sizeBytes: 2), .contents("b"),
+          .hole(sizeBytes: 3), .end,
+        ])
+    }
+  }
+
+  @Test func `invalid sparse maps are rejected`() {
+    let maps = ["2", "8,2", "5,1,2,1", "2,1", "-1,2", "x,2", "\(Int64.max),\(Int64.max)"]
+    let blocks = ["", Self.block("9\n"), Self.block("\(Int64.max)\n1\n1\n")]
+    let archives =
+      maps.map { Self.sparse(["size=9", "map=" + $0], "ab") }
+      + blocks.map { Self.sparse(["major=1", "realsize=9"], $0) }
+    for archive in archives {
+      let text = complaint { try read(Bytes(joining: [archive, TarWriter.ending]), by: 100) }
+      #expect(text.hasSuffix("the map of a sparse file is invalid"))
+    }
   }
 
   @Test func `damaged headers with a right checksum do not trap`() {

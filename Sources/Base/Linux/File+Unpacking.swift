@@ -1,4 +1,3 @@
-public import Base
 internal import CLinux
 
 // Safety: the calls read their texts and bytes, and keep no pointer.
@@ -7,11 +6,6 @@ internal import CLinux
 extension Files {
   public static func makeHardLink(_ path: String, to existing: String) throws(Errno) {
     _ = try check(unsafe clinux_hard_link(existing, path))
-  }
-
-  /// Sets an extended attribute, xattr(7).
-  public static func setAttribute(_ path: String, name: String, to value: Bytes) throws(Errno) {
-    _ = try check(unsafe clinux_set_attribute(path, name, value.array, value.count))
   }
 
   /// Sets the times of access and of modification, counted from 1970.

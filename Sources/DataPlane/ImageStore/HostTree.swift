@@ -47,9 +47,9 @@ struct HostTree {
       throw ImageError.host(
         action: "add \(program.path) to the image", reason: "not an executable file")
     }
-    let name = TarPath(program.path).name
+    let name = TarPath(program.path).name.text
     put(.copy(of: program.path, mode: 0o755), at: "usr/bin/" + name)
-    for library in try Self.libraries(of: program) {
+    for library in try Self.libraries(of: program) + Self.loader(of: program) {
       put(.copy(of: library, mode: 0o755), at: library)
     }
     guard name == Self.busybox else { return }
@@ -70,7 +70,21 @@ struct HostTree {
     try output.write(TarWriter.ending)
   }
 
-  /// The loader is among them. A static program or a script has none.
+  /// Returns the dynamic loader, if any. `ldd` omits it for a program that needs no library.
+  private static func loader(of program: HostProgram) throws -> [String] {
+    let file = try Files.open(program.path, .read)
+    guard let path = try ELFProgram.interpreter(read: { try file.read($0, at: $1) }) else {
+      return []
+    }
+    guard Files.exists(path) else {
+      throw ImageError.host(
+        action: "add \(program.path) to the image",
+        reason: "its dynamic loader \(path) is not installed on this host")
+    }
+    return [path]
+  }
+
+  /// Returns the shared libraries that `ldd` lists. A static program or a script has none.
   private static func libraries(of program: HostProgram) throws -> [String] {
     try HostProgram("ldd", package: "libc-bin").lines(program.path).compactMap { line in
       let words = line.split(whereSeparator: \.isWhitespace)
@@ -84,7 +98,7 @@ struct HostTree {
 
   private mutating func put(_ node: Node, at text: String) {
     var path = TarPath(text)
-    if let top = path.parts.first, Self.merged.contains(top) { path = TarPath("usr/" + text) }
+    if let top = path.parts.first, Self.merged.contains(top.text) { path = TarPath("usr/" + text) }
     nodes[path] = node
     if nodes[path.parent] == nil { put(.folder(mode: 0o755), at: path.parent.description) }
   }

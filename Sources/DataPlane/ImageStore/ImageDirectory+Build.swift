@@ -16,7 +16,7 @@ extension ImageDirectory {
       let draft = try BlobDraft(workspace.freshPath())
       try tree.write(to: TarOutput(write: draft.append))
       let layer = try workspace.store(draft)
-      let first = TarPath(programs[0]).name
+      let first = TarPath(programs[0]).name.text
       let configuration = ImageConfiguration(
         diffID: layer.digest, command: [first == HostTree.busybox ? "sh" : first],
         environment: ["PATH=" + HostProgram.usualFolders])

@@ -51,12 +51,13 @@ extension ImageDirectory {
     let abandoned = try locked {
       var (needed, abandoned) = try readWorkspaces()
       needed.formUnion(try catalog().images.flatMap(\.contents).map(\.hex))
-      for place in [partial, blobs, layers] {
+      // An image directory from an earlier release has no `directories` and no `metadata`.
+      for place in [partial, blobs, layers, directories, metadata] where Files.exists(place) {
         // Names in `partial` may have a suffix after the digest; see `BlobAccess`.
         for name in try Files.list(place) where !needed.contains(String(name.prefix(64))) {
           let path = place + "/" + name
           if let youth, try age(of: path) < youth { continue }
-          if place == layers {
+          if place == layers || place == metadata {
             let aside = Workspace.freshPath(in: work)
             try Files.rename(path, to: aside)
             abandoned.append(aside)
@@ -69,7 +70,9 @@ extension ImageDirectory {
     }
     // A layer must have lost its name for good before it loses its files. Removing them takes
     // long, and so it is done without the lock.
-    if !abandoned.isEmpty { try Files.syncFolder(layers) }
+    for place in [layers, metadata] where !abandoned.isEmpty && Files.exists(place) {
+      try Files.syncFolder(place)
+    }
     for path in abandoned { try Mounts.removeTree(path) }
   }
 

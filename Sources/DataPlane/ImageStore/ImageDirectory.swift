@@ -7,6 +7,8 @@ import Linux
 ///     catalog.json       the images that are whole; it is replaced last, when all else is durable
 ///     blobs/<digest>     manifests, configurations and packed layers, all verified
 ///     layers/<diff id>/  unpacked layers, as overlayfs takes them
+///     directories/<diff id>  the `LayerDirectories` of an unpacked layer
+///     metadata/<id>/     the metadata layer of an image that needs one; see `MetadataLayerPlan`
 ///     partial/<digest>   downloads that can be resumed, and the records of `BlobAccess`
 ///     holds/<id>-<hash>  a link to the folder of a pod that uses the image
 ///     work/<random>/     see `Workspace`
@@ -24,6 +26,8 @@ public struct ImageDirectory: Sendable {
   var catalogFile: String { path + "/catalog.json" }
   var blobs: String { path + "/blobs" }
   var layers: String { path + "/layers" }
+  var directories: String { path + "/directories" }
+  var metadata: String { path + "/metadata" }
   var partial: String { path + "/partial" }
   var holds: String { path + "/holds" }
   var work: String { path + "/work" }
@@ -31,6 +35,8 @@ public struct ImageDirectory: Sendable {
   /// Returns the file of a manifest, a configuration or a packed layer.
   public func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
   func layer(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
+  func directoriesFile(_ diffID: ContentDigest) -> String { directories + "/" + diffID.hex }
+  func metadataLayer(_ id: ContentDigest) -> String { metadata + "/" + id.hex }
 
   public func catalog() throws(ImageError) -> ImageCatalog {
     guard
@@ -63,7 +69,9 @@ public struct ImageDirectory: Sendable {
           guard error == .exists else { throw error }
         }
         try markUsed(image.id)
-        return try ImageConfiguration(document(image.id)).describe(image, layerPath: layer)
+        var local = try ImageConfiguration(document(image.id)).describe(image, layerPath: layer)
+        if Files.exists(metadataLayer(image.id)) { local.layers.append(metadataLayer(image.id)) }
+        return local
       }
     }
   }
@@ -81,7 +89,9 @@ public struct ImageDirectory: Sendable {
 
   /// Only the owner may enter, since layers hold devices and programs that change the user.
   func make() throws(Errno) {
-    for folder in [path, blobs, layers, partial, holds, work] { try Files.makeFolders(folder) }
+    for directory in [path, blobs, layers, directories, metadata, partial, holds, work] {
+      try Files.makeFolders(directory)
+    }
   }
 
   func locked<Value>(_ body: () throws -> Value) throws -> Value {

@@ -26,7 +26,7 @@ struct ImageIntake: Sendable {
     var image = StoredImage(
       name, digest: top.digest, manifest: digest, blobs: manifest, diffIDs: diffIDs)
     try workspace.claim(image.contents)
-    try install(manifest.layers, diffIDs: diffIDs)
+    try install(manifest.layers, of: image)
     image.isImported = registry == nil
     image.fingerprints = registry?.secretShown.map { [$0.fingerprint] } ?? []
     try folder.markUsed(image.id)
@@ -54,12 +54,11 @@ struct ImageIntake: Sendable {
     return try folder.document(blob.digest)
   }
 
-  private func install(_ blobs: [Descriptor], diffIDs: [ContentDigest]) throws {
-    let catalog = try folder.catalog()
-    let drafts = blobs.map { _ in workspace.freshPath() }
+  private func install(_ blobs: [Descriptor], of image: StoredImage) throws {
+    let installation = try LayerInstallation(of: image, in: workspace)
     let progress = Guarded(blobs.map { LayerProgress(blob: $0) })
     try inParallel(blobs.indices, threads: Self.parallelLayersMax) { index in
-      let (blob, diffID) = (blobs[index], diffIDs[index])
+      let blob = blobs[index]
       func report(_ received: Int64, isUnpacked: Bool = false) {
         progress.with { layers in
           layers[index] = LayerProgress(blob: blob, receivedBytes: received, isUnpacked: isUnpacked)
@@ -68,21 +67,10 @@ struct ImageIntake: Sendable {
       }
       try obtain(blob, .blob(blob.digest)) { report($0) }
       report(blob.sizeBytes)
-      if !catalog.knows(blob.digest, toUnpackTo: diffID) || !Files.exists(folder.layer(diffID)) {
-        let actual = try LayerUnpacker.unpack(folder.blob(blob.digest), into: drafts[index])
-        guard actual == diffID else {
-          throw ImageError.wrongDiffID(expected: diffID, actual: actual)
-        }
-      }
+      try installation.unpack(layer: index)
       report(blob.sizeBytes, isUnpacked: true)
     }
-    let fresh = zip(drafts, diffIDs).filter { draft, _ in Files.exists(draft) }
-    if !fresh.isEmpty { try Files.syncFileSystem(of: folder.path) }
-    try folder.locked {
-      for (draft, diffID) in fresh where !Files.exists(folder.layer(diffID)) {
-        try Files.rename(draft, to: folder.layer(diffID))
-      }
-    }
+    try installation.commit()
   }
 
   private func obtain(

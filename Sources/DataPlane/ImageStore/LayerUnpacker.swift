@@ -2,48 +2,68 @@ import Base
 import ImageStoreCore
 import Linux
 
-/// Turns a layer's tar into a lower folder for overlayfs.
+/// Writes the entries of a layer's tar to a directory that overlayfs can use as a lower layer.
 ///
-/// No entry can reach beyond that folder: the kernel finds each entry's parent with the layer as
-/// its root, and no call follows a link at the entry's own name.
+/// No entry can affect a file outside that directory: `LayerTree` resolves the parent of each
+/// entry, and no call follows a symbolic link in the last component.
 final class LayerUnpacker {
-  private let root: FileDescriptor
-  private var change: LayerChange?
+  private let tree: LayerTree
+  private let writesContents: Bool
+  /// The entry between its `begin` and `end` events, and its parent directory.
+  private var current: (entry: TarEntry, parent: LayerTree.Directory)?
   private var file: FileDescriptor?
-  /// The folders above the current entry. Filling one changes its time, so that is set on leaving.
-  private var openFolders: [(path: TarPath, modified: Duration)] = []
+  private var fileOffset: UInt64 = 0
+  /// The most recently resolved directory. Consecutive entries usually have the same parent.
+  private var cached: (path: TarPath, directory: LayerTree.Directory)?
+  /// The keys of these two dictionaries contain no symbolic links.
+  private var properties: [TarPath: LayerDirectories.Properties] = [:]
+  /// Creating an entry changes the time of its directory, so `finish` sets these times.
+  private var times: [TarPath: Duration] = [:]
+  private var directoryBytes = 0
 
-  /// Unpacks a blob into a new folder, and answers the digest of its bare tar.
-  static func unpack(_ blob: String, into folder: String) throws -> ContentDigest {
-    try makeFolder(folder)
-    let unpacker = LayerUnpacker(root: try Files.open(folder, [.read, .folder]))
-    let diffID = try Files.open(blob, .read).readTar(unpacker.handle)
-    try unpacker.leaveFolders(for: TarPath("/"))
-    return diffID
+  /// The limit for the memory that describes the directories of one layer.
+  private static let directoryBytesMax = 256 << 20
+
+  /// Without `writesContents`, all regular files are left empty.
+  init(creating path: String, writesContents: Bool) throws(Errno) {
+    try Files.makeFolder(path)
+    try Files.setMode(path, 0o755)
+    tree = try LayerTree(path)
+    self.writesContents = writesContents
   }
 
-  private init(root: consuming FileDescriptor) {
-    self.root = root
-  }
-
-  private func handle(_ event: TarReader.Event) throws {
+  func handle(_ event: TarReader.Event) throws {
     switch event {
     case .begin(let entry):
       let change = try LayerChange(entry)
-      self.change = change
-      try blaming(entry.path) {
-        try leaveFolders(for: entry.path)
-        try apply(change)
-      }
-    case .contents(let part): try file?.write(part)
+      try Self.reporting(entry.path) { try apply(change) }
+    case .contents(let part):
+      if writesContents { try file?.write(part, at: fileOffset) }
+      fileOffset += UInt64(part.count)
+    case .hole(let sizeBytes):
+      fileOffset += UInt64(sizeBytes)
+      try file?.truncate(to: fileOffset)
     case .end:
       file = nil
-      guard case .add(let entry) = change else { return }
-      try blaming(entry.path) { try at(entry.path) { try describe($0, as: entry) } }
+      fileOffset = 0
+      guard let (entry, parent) = current.take() else { return }
+      try Self.reporting(entry.path) {
+        try parent.with(entry.path.name) { try Self.setMetadata(of: $0, to: entry) }
+      }
     }
   }
 
-  private func blaming(_ path: TarPath, _ body: () throws -> Void) throws {
+  /// Completes the layer after its last entry.
+  func finish() throws -> LayerDirectories {
+    for (path, time) in times {
+      // A later entry may have replaced the directory.
+      try tree.existing(path)?.with(".") { try $0.setTimes(time) }
+    }
+    return LayerDirectories(properties)
+  }
+
+  /// Adds the path of the entry to a system error.
+  private static func reporting(_ path: TarPath, _ body: () throws -> Void) throws {
     do {
       try body()
     } catch let error as Errno where !error.isDiskFull {
@@ -54,124 +74,115 @@ final class LayerUnpacker {
 
   private func apply(_ change: LayerChange) throws {
     switch change {
-    case .add(let entry): try at(entry.path) { try make(entry.kind, at: $0) }
+    case .add(let entry):
+      // As in containerd, an image cannot set the mode or the owner of the root directory.
+      if entry.path.isRoot { return }
+      let parent = try directory(entry.path.parent)
+      let path = parent.path.appending(entry.path.name)
+      try parent.with(path.name) { try create(entry, at: $0, path: path) }
+      current = (entry, parent)
     case .opaque(let path):
       guard try !isReplaced(path) else { return }
-      let opened = try folder(path)
-      try Self.makeOpaque(opened.procPath + "/.")
+      try directory(path).with(".") { try makeOpaque($0, path: path) }
     case .whiteout(let path):
       guard try !isReplaced(path.parent) else { return }
-      // A whiteout hides only what lower layers have, never an entry of its own layer.
-      try at(path) { place in
-        let existing = try Self.kind(at: place)
-        if existing == nil { try Files.makeNode(place, .characterDevice, mode: 0) }
-        if existing == .folder { try Self.makeOpaque(place) }
+      // A whiteout hides only the files of lower layers, never an entry of its own layer.
+      try directory(path.parent).with(path.name) { place in
+        let existing = try place.status()?.kind
+        if existing == .folder { try makeOpaque(place, path: path) }
+        guard existing == nil else { return }
+        try place.makeNode(.characterDevice)
+        properties[path.parent]?.hasWhiteouts = true
       }
     }
   }
 
-  /// Whether this layer has put something else in place of the folder, or of one above it. Some
-  /// builders go on to white out what was in it, which must not hit the target of a link.
-  private func isReplaced(_ folder: TarPath) throws(Errno) -> Bool {
-    var place = root.procPath
-    for part in folder.parts {
-      place += "/" + part
-      guard let kind = try Self.kind(at: place) else { return false }
-      if kind != .folder { return true }
-    }
-    return false
+  /// Returns whether this layer has replaced the directory, or a parent, with another type of file.
+  /// Some builders then add whiteouts for its contents, which must not affect a link's target.
+  private func isReplaced(_ path: TarPath) throws -> Bool {
+    try tree.lookUp(path, followsLinks: false) == .other
   }
 
-  private func make(_ kind: TarEntry.Kind, at place: String) throws {
-    let existing = try Self.kind(at: place)
-    if existing == .folder, kind == .folder { return }
-    if existing != nil { try Mounts.removeTree(place) }
-    switch kind {
-    case .file: file = try Files.open(place, [.write, .create, .exclusive])
+  private func create(_ entry: TarEntry, at place: RawDirectoryEntry, path: TarPath) throws {
+    let existing = try place.status()?.kind
+    let isMerged = existing == .folder && entry.kind == .folder
+    if existing != nil, !isMerged {
+      try place.remove()
+      cached = nil
+    }
+    switch entry.kind {
+    case .file: file = try place.open([.write, .create, .exclusive])
     case .folder:
-      try Files.makeFolder(place)
-      // The whiteout or file that stood here hid the lower layers' folder.
-      if existing != nil { try Self.makeOpaque(place) }
-    case .symbolicLink(let target): try Files.makeLink(place, to: target)
-    case .hardLink(let target): try at(target) { try Files.makeHardLink(place, to: $0) }
+      if !isMerged { try makeDirectory(place, path: path, isOpaque: existing != nil) }
+      try countDirectory(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
+      properties[path]?.isImplicit = false
+      // The copies do not keep the whole PAX header in memory.
+      for (name, value) in entry.attributes {
+        properties[path]?.attributes[Bytes(name.array)] = Bytes(value.array)
+      }
+      times[path] = entry.modified
+    case .symbolicLink(let target): try place.makeSymbolicLink(to: target)
+    case .hardLink(let target):
+      try tree.resolve(target.parent).with(target.name) { try place.makeHardLink(to: $0) }
     case .characterDevice(let major, let minor):
-      try Files.makeNode(place, .characterDevice, major: major, minor: minor)
+      try place.makeNode(.characterDevice, major: major, minor: minor)
     case .blockDevice(let major, let minor):
-      try Files.makeNode(place, .blockDevice, major: major, minor: minor)
-    case .fifo: try Files.makeNode(place, .fifo)
+      try place.makeNode(.blockDevice, major: major, minor: minor)
+    case .fifo: try place.makeNode(.fifo)
     }
   }
 
-  /// The owner comes first, since changing it clears set-user bits and capabilities.
-  private func describe(_ place: String, as entry: TarEntry) throws(Errno) {
-    // A hard link shares all of this with its target, which may well be a symbolic link.
-    if case .hardLink = entry.kind { return }
-    try Files.setOwner(place, user: entry.user, group: entry.group)
-    if try Self.kind(at: place) != .link { try Files.setMode(place, entry.mode) }
+  /// The owner is set first, because changing it clears the set-user-ID bit and capabilities. As in
+  /// containerd, the entry of a hard link overrides the metadata of its target.
+  private static func setMetadata(of place: RawDirectoryEntry, to entry: TarEntry) throws(Errno) {
+    try place.setOwner(user: entry.user, group: entry.group)
     for (name, value) in entry.attributes {
-      do {
-        try Files.setAttribute(place, name: name, to: value)
+      do throws(Errno) {
+        try place.setAttribute(name, to: value)
       } catch {
-        // Linux knows no attributes of other systems, and allows a user's on no link or device.
+        // Linux rejects attributes of other systems, and user attributes on links and devices.
         let isMisplaced = error == .notPermitted && name.hasPrefix("user.")
         guard error == .notSupported || isMisplaced else { throw error }
       }
     }
-    guard entry.kind == .folder else { return try Self.setTime(place, entry.modified) }
-    if !entry.path.parts.isEmpty { openFolders.append((entry.path, entry.modified)) }
+    // The target of a hard link can be a symbolic link too.
+    if try place.status()?.kind != .link { try place.setMode(entry.mode) }
+    if entry.kind != .folder { try place.setTimes(entry.modified) }
   }
 
-  private func leaveFolders(for next: TarPath) throws {
-    while let last = openFolders.last, !next.parent.parts.starts(with: last.path.parts) {
-      openFolders.removeLast()
-      try at(last.path) { try Self.setTime($0, last.modified) }
+  /// Opens a directory, and creates the components for which the tar had no entry so far.
+  private func directory(_ path: TarPath) throws -> LayerTree.Directory {
+    if let cached, cached.path == path { return cached.directory }
+    let found = try tree.resolve(path) { [self] place, path, isWhiteout in
+      if isWhiteout { try place.remove() }
+      try makeDirectory(place, path: path, isOpaque: isWhiteout)
+      try place.setMode(0o755)
+      properties[path]?.isImplicit = true
     }
+    cached = (path, found)
+    return found
   }
 
-  /// Gives `body` a name for the path that is sure to lie within the layer.
-  private func at(_ path: TarPath, _ body: (String) throws -> Void) throws {
-    let parent = try folder(path.parent)
-    try body(parent.procPath + "/" + path.name)
+  /// A directory that replaces a whiteout or a file must be opaque to keep lower layers hidden.
+  private func makeDirectory(_ place: RawDirectoryEntry, path: TarPath, isOpaque: Bool) throws {
+    try countDirectory(bytes: 128 + path.bytes.count)
+    try place.makeDirectory()
+    (properties[path], times[path]) = (LayerDirectories.Properties(), nil)
+    if isOpaque { try makeOpaque(place, path: path) }
   }
 
-  /// Opens a folder of the layer, and makes it where the tar has no entry for it.
-  private func folder(_ path: TarPath) throws -> FileDescriptor {
-    do throws(Errno) {
-      let found = try Files.locate(path.description, in: root, .asRoot)
-      guard try found.status().kind == .characterDevice else { return found }
-    } catch {
-      guard error == .notFound || error == .notFolder, !path.parts.isEmpty else { throw error }
-    }
-    try at(path) { place in
-      // This layer has whited the lower folder out, and now begins it anew.
-      let isWhiteout = try Self.kind(at: place) == .characterDevice
-      if isWhiteout { try Files.remove(place) }
-      try Self.makeFolder(place)
-      if isWhiteout { try Self.makeOpaque(place) }
-    }
-    return try Files.locate(path.description, in: root, .asRoot)
+  private func makeOpaque(_ place: RawDirectoryEntry, path: TarPath) throws(Errno) {
+    try place.setAttribute("trusted.overlay.opaque", to: "y")
+    properties[path]?.isOpaque = true
   }
 
-  /// The mode must not depend on this process' umask.
-  private static func makeFolder(_ place: String) throws(Errno) {
-    try Files.makeFolder(place)
-    try Files.setMode(place, 0o755)
-  }
-
-  private static func makeOpaque(_ place: String) throws(Errno) {
-    try Files.setAttribute(place, name: "trusted.overlay.opaque", to: "y")
-  }
-
-  private static func setTime(_ place: String, _ time: Duration) throws(Errno) {
-    let (seconds, attoseconds) = time.components
-    try Files.setTimes(place, seconds: seconds, nanoseconds: attoseconds / 1_000_000_000)
-  }
-
-  private static func kind(at place: String) throws(Errno) -> FileStatus.Kind? {
-    do {
-      return try Files.status(place, followLinks: false).kind
-    } catch .notFound {
-      return nil
+  private func countDirectory(bytes: Int) throws(ImageError) {
+    directoryBytes += bytes
+    guard directoryBytes <= Self.directoryBytesMax else {
+      throw .malformed(
+        "an image layer",
+        reason: "the metadata of its directories exceeds \(Self.directoryBytesMax >> 20) MiB; "
+          + "split it into several layers")
     }
   }
 }

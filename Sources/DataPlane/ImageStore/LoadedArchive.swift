@@ -18,11 +18,14 @@ struct LoadedArchive {
         switch entry.kind {
         case .file: current = (entry.path, try BlobDraft(workspace.freshPath()))
         case .symbolicLink(let target):
-          links[entry.path] = TarPath("\(entry.path.parent)/\(target)")
+          links[entry.path] = TarPath(
+            bytes: Bytes(joining: [entry.path.parent.bytes, "/", target]))
         case .hardLink(let target): links[entry.path] = target
         case .folder, .characterDevice, .blockDevice, .fifo: break
         }
       case .contents(let part): try current?.draft.append(part)
+      case .hole:
+        throw Self.failure("it contains a sparse file; create it without the tar option --sparse")
       case .end:
         if let (path, draft) = current.take() { files[path] = try workspace.store(draft) }
       }

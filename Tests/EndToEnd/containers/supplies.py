@@ -38,6 +38,15 @@ def images():
     return cached(f"images-{version}", lambda folder: subprocess.run([script, folder], check=True))
 
 
+def containerd() -> str:
+    """Returns the directory of containerd and ctr. Installing the package would start a service."""
+    def unpack(directory: str) -> None:
+        subprocess.run(["apt-get", "download", "-qq", "containerd"], cwd=directory, check=True)
+        subprocess.run(["dpkg-deb", "--extract", *glob.glob(f"{directory}/*.deb"), directory], check=True)
+
+    return cached("containerd", unpack) + "/usr/bin"
+
+
 def rsyslog():
     """Returns a directory with Debian's rsyslog. Installing the package would start a service."""
     def unpack(directory):

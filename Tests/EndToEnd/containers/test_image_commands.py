@@ -5,6 +5,7 @@ import json
 import os
 import pty
 import random
+import shutil
 import stat
 import struct
 import subprocess
@@ -16,6 +17,8 @@ from pathlib import Path
 import lab
 from fickle_registry import (
     ARCHITECTURE, Registry, digest, entry, gzipped, hard_link, symlink, tar)
+
+EXIT_42 = {"amd64": "mov $60, %eax; mov $42, %edi; syscall", "arm64": "mov x8, 93; mov x0, 42; svc 0"}
 
 
 def noise(size=70_000):
@@ -131,7 +134,7 @@ class Layers(Case):
             (0, symlink("s", str(file)), hard_link("h", "s", mode=0o777)),
             (0, symlink("s", str(outside)), entry("s/", mode=0), entry("s/new")),
             (0, entry("d/"), symlink("d", str(outside))),
-            (1, symlink("s", str(outside)), entry("s/\u0301new")),
+            (0, symlink("s", str(outside)), entry("s/\u0301new")),
             (0, symlink("s", str(outside)), entry("s/.wh.new")),
             (1, symlink("s", str(outside)), hard_link("h", "s/file")),
             (1, hard_link("h", f"{up}/file")),
@@ -144,6 +147,27 @@ class Layers(Case):
                 self.assertEqual(done.returncode, code, done.stderr)
                 self.assertEqual([path.stat().st_ctime_ns for path in (outside, file)], before)
         self.assertEqual(stat.S_IMODE(self.images.stat().st_mode), 0o700)
+
+    def test_a_layer_of_an_earlier_release_is_kept_and_inherits_too(self):
+        lower, upper = tar(entry("tmp/", mode=0o1777)), tar(entry("tmp/x", b"contents"))
+        self.pull(upper, name="old")
+        for name in "directories", "metadata":
+            shutil.rmtree(self.images / name)
+        inode = (self.layer(upper) / "tmp/x").stat().st_ino
+        self.pull(lower, upper)
+        self.assertEqual((self.layer(upper) / "tmp/x").stat().st_ino, inode)
+        self.assertEqual([stat.S_IMODE(path.stat().st_mode) for path in self.images.glob("metadata/*/tmp")], [0o1777])
+        self.image("rm", "fickle.test/app", "fickle.test/old")
+        self.assertEqual(self.contents(), [])
+
+    def test_a_built_image_has_the_loader_of_a_program_without_libraries(self):
+        source = f'void _start(void) {{ __asm__("{EXIT_42[ARCHITECTURE]}"); }}'
+        program = self.folder / "bare"
+        lab.run(lab.need("gcc", "gcc"), "-xc", "-nostdlib", "-pie", "-o", str(program), "-", input=source)
+        self.assertIn("statically linked", lab.run("ldd", str(program)).stdout)
+        self.image("build", "bare:1", "--from-host", program)
+        [layer] = self.images.glob("layers/*")
+        self.assertEqual(lab.run("chroot", str(layer), "/usr/bin/bare", check=False).returncode, 42)
 
     def test_memory_does_not_grow_with_a_layer(self):
         def peak_kibibytes(size):

@@ -26,9 +26,11 @@ public enum ArchiveIndex {
   public static func entries(oci bytes: Bytes) throws(ImageError) -> [Entry] {
     let images = try (JSONValue(bytes, as: ociPath)["manifests"]?.array ?? [])
       .filter(ImageManifest.isImage)
-    let runnable = images.filter {
-      $0["platform"].flatMap(Platform.init).map(Platform.host.runs) ?? true
+    let native = images.filter {
+      Platform.host.rank(ofEntry: $0) ?? .max <= Platform.unspecifiedRank
     }
+    let runnable =
+      native.isEmpty ? images.filter { Platform.host.rank(ofEntry: $0) != nil } : native
     return try (runnable.isEmpty ? images : runnable).map { entry throws(ImageError) in
       let names = [containerdName, ociName].compactMap { entry["annotations"]?[$0]?.string }
       return Entry(

@@ -22,12 +22,13 @@ public struct ImageConfiguration: Sendable {
 
   public var encoded: Bytes { Bytes(document.text()) }
 
-  /// The digest of the bare tar of each of the manifest's layers. Throws for an image that
-  /// `platform` cannot run, which spares the download.
+  /// Returns the digest of each layer's uncompressed tar. Throws for another operating system.
+  ///
+  /// As in containerd, the architecture is not checked: cross builds often declare the wrong one.
   public func diffIDs(
     of manifest: ImageManifest, on platform: Platform
   ) throws(ImageError) -> [ContentDigest] {
-    if let own = Platform(document), !platform.runs(own) {
+    if let own = Platform(document), own.system != platform.system {
       throw .wrongPlatform(wanted: platform, offered: [own])
     }
     // Another type would give the layers another meaning (config.md, rootfs).

@@ -72,18 +72,13 @@ public struct ImageManifest: Equatable, Sendable {
     among entries: [JSONValue], for wanted: Platform
   ) throws(ImageError) -> Descriptor {
     let entries = entries.filter(isImage)
-    let platforms = entries.map { $0["platform"].flatMap(Platform.init) }
-    let fitting = platforms.indices.filter { platforms[$0].map(wanted.runs) ?? true }
-    // The lowest variant runs on the most processors: v2 before v3.
-    func rank(_ place: Int) -> String {
-      platforms[place].map { $0.isBaseline ? "" : $0.variant } ?? "~"
-    }
-    guard let best = fitting.min(by: { rank($0) < rank($1) }) else {
+    let ranked = entries.compactMap { entry in wanted.rank(ofEntry: entry).map { (entry, $0) } }
+    guard let best = ranked.min(by: { $0.1 < $1.1 }) else {
       // Attestations stand in an index under the system "unknown".
-      let offered = platforms.compactMap { $0 }.filter { $0.system != "unknown" }
-      throw .wrongPlatform(wanted: wanted, offered: offered)
+      let offered = entries.compactMap { $0["platform"].flatMap(Platform.init) }
+      throw .wrongPlatform(wanted: wanted, offered: offered.filter { $0.system != "unknown" })
     }
-    return try Descriptor(entries[best])
+    return try Descriptor(best.0)
   }
 
   /// Writes a manifest in OCI's format.

@@ -1,6 +1,6 @@
 import JSON
 
-/// The system and the processor that an image's programs are built for, in Go's words.
+/// The operating system and the architecture of an image, named as in GOOS and GOARCH.
 public struct Platform: Equatable, Sendable, CustomStringConvertible {
   var system = "linux"
   var architecture: String
@@ -16,12 +16,29 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
     "\(system)/\(architecture)" + (variant.isEmpty ? "" : "/\(variant)")
   }
 
-  /// Whether every processor of the architecture runs this variant.
-  var isBaseline: Bool { ["", "v1", "v8"].contains(variant) }
-
-  func runs(_ other: Platform) -> Bool {
-    system == other.system && architecture == other.architecture
+  /// Ranks the platform of an image: lower is better, and nil means that this one cannot run it.
+  ///
+  /// As in containerd, amd64 falls back to 386, and arm64 to 32-bit arm.
+  func rank(of other: Platform) -> Int? {
+    guard system == other.system else { return nil }
+    let version = Int(UInt8(other.variant.dropFirst().prefix { $0 != "." }) ?? 0)
+    switch (architecture, other.architecture) {
+    // The lowest variant runs on the most processors.
+    case (other.architecture, _): return ["", "v1", "v8"].contains(other.variant) ? 0 : 1 + version
+    case ("amd64", "386"): return 1000
+    case ("arm64", "arm"): return 1000 - (version == 0 ? 7 : version)
+    default: return nil
+    }
   }
+
+  /// Ranks an entry of an image index. An entry without a platform comes after the native ones.
+  func rank(ofEntry entry: JSONValue) -> Int? {
+    guard let other = entry["platform"].flatMap(Platform.init) else { return Self.unspecifiedRank }
+    return rank(of: other)
+  }
+
+  /// Only images of a fallback architecture have a higher rank.
+  static let unspecifiedRank = 500
 }
 
 extension Platform {
@@ -30,7 +47,8 @@ extension Platform {
     guard let name = value["architecture"]?.string, !name.isEmpty else { return nil }
     self.init(
       system: value["os"]?.string ?? "linux",
-      architecture: ["x86_64": "amd64", "aarch64": "arm64"][name] ?? name,
+      architecture: ["x86_64": "amd64", "aarch64": "arm64", "i386": "386", "armhf": "arm"][name]
+        ?? name,
       variant: value["variant"]?.string ?? "")
   }
 }

@@ -8,7 +8,7 @@ struct TarHeader {
   static let ustarMagic = Array("ustar\u{0}00".utf8)
   /// Linux takes no longer path.
   private static let pathBytesMax = 4095
-  private static let attributePrefix = "SCHILY.xattr."
+  private static let attributePrefix: Bytes = "SCHILY.xattr."
 
   enum Field {
     static let name = 0..<100
@@ -29,7 +29,9 @@ struct TarHeader {
   init(_ block: [UInt8]) throws(ImageError) {
     precondition(block.count == Self.blockBytes, "a header is one block")
     self.block = block
-    guard number(Field.checksum) == Self.checksum(of: block) else {
+    // Some old programs add up the bytes as signed numbers.
+    let (stated, sum) = (number(Field.checksum), Self.checksum(of: block))
+    guard stated == sum || stated == sum - 256 * Int64(block.count { $0 >= 0x80 }) else {
       throw .tar("a header has an invalid checksum; the file is corrupt or is not in tar format")
     }
   }
@@ -44,38 +46,41 @@ struct TarHeader {
 
   var type: Unicode.Scalar { Unicode.Scalar(block[Field.type.lowerBound]) }
 
-  /// Reads the entry. The pax `records` that came before overrule the block's own fields.
-  func entry(with records: [String: Bytes]) throws(ImageError) -> TarEntry {
-    let isUstar = block[Field.magic].elementsEqual(Self.ustarMagic)
-    let name = records["path"]?.name ?? (isUstar ? text(Field.prefix) : "") + "/" + text(Field.name)
-    guard name.utf8.count <= Self.pathBytesMax else {
+  /// Reads the entry. The preceding PAX `records` override the fields of the block.
+  func entry(with all: [Bytes: Bytes]) throws(ImageError) -> TarEntry {
+    let records = all.filter { !$0.value.isEmpty }
+    let prefix = block[Field.magic].elementsEqual(Self.ustarMagic) ? text(Field.prefix) : Bytes()
+    let name =
+      (records["GNU.sparse.name"] ?? records["path"])?.beforeZero
+      ?? Bytes(joining: [prefix, "/", text(Field.name)])
+    guard name.count <= Self.pathBytesMax else {
       throw .tar("a file name in it is longer than \(Self.pathBytesMax) bytes")
     }
     var entry = TarEntry(
-      path: TarPath(name), kind: try kind(of: name, records), mode: try value(Field.mode) & 0o7777,
+      path: TarPath(bytes: name), kind: try kind(of: name, records),
+      mode: try value(Field.mode) & 0o7777,
       user: try value(Field.user, or: records["uid"]),
       group: try value(Field.group, or: records["gid"]))
     entry.modified = records["mtime"].flatMap(Self.time) ?? .seconds(number(Field.modified) ?? 0)
-    for (key, value) in records where key.hasPrefix(Self.attributePrefix) {
-      entry.attributes[String(key.dropFirst(Self.attributePrefix.count))] = value
+    for (key, value) in all where key.hasPrefix(Self.attributePrefix) {
+      entry.attributes[key.dropFirst(Self.attributePrefix.count)] = value
     }
     return entry
   }
 
-  private func kind(of name: String, _ records: [String: Bytes]) throws(ImageError) -> TarEntry.Kind
-  {
-    guard type != "S", !records.keys.contains(where: { $0.hasPrefix("GNU.sparse.") }) else {
-      throw .tar("\(name) is a sparse file, which is not supported")
-    }
-    let link = records["linkpath"]?.name ?? text(Field.link)
+  private func kind(of name: Bytes, _ records: [Bytes: Bytes]) throws(ImageError) -> TarEntry.Kind {
+    let link = records["linkpath"]?.beforeZero ?? text(Field.link)
     switch type {
-    case "\0" where name.hasSuffix(bytes: "/"), "5": return .folder
+    case "\0" where name.array.last == UInt8(ascii: "/"), "5": return .folder
     case "\0", "0", "7": return .file(sizeBytes: try value(Field.size, or: records["size"]))
-    case "1": return .hardLink(to: TarPath(link))
+    case "1": return .hardLink(to: TarPath(bytes: link))
     case "2": return .symbolicLink(to: link)
     case "3": return try .characterDevice(major: value(Field.major), minor: value(Field.minor))
     case "4": return try .blockDevice(major: value(Field.major), minor: value(Field.minor))
     case "6": return .fifo
+    case "S":
+      throw .tar(
+        "\(name) is a sparse file in the old GNU format; create the layer with 'tar --format=pax'")
     default: throw .tar("the entry \(name) has the unknown file type '\(type)'")
     }
   }
@@ -100,7 +105,7 @@ struct TarHeader {
     return Int64(exactly: block[field].dropFirst().reduce(Int128(0)) { $0 << 8 | Int128($1) })
   }
 
-  private func text(_ field: Range<Int>) -> String { Bytes(block)[field].name }
+  private func text(_ field: Range<Int>) -> Bytes { Bytes(block)[field].beforeZero }
 
   private static func time(_ record: Bytes) -> Duration? {
     let (whole, fraction) = record.name.cut(at: ".")
@@ -111,10 +116,11 @@ struct TarHeader {
 }
 
 extension Bytes {
-  /// The text up to the first zero. Bytes that are no UTF-8 become U+FFFD.
-  var name: String {
-    String(decoding: prefix(firstOffset { $0 == 0 } ?? count).array, as: UTF8.self)
-  }
+  /// The bytes before the first zero.
+  var beforeZero: Bytes { prefix(firstOffset { $0 == 0 } ?? count) }
+
+  /// The string before the first zero, with U+FFFD in place of invalid UTF-8.
+  var name: String { beforeZero.text }
 }
 
 extension ImageError {

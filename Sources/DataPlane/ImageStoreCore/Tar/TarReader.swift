@@ -1,6 +1,7 @@
 public import Base
 
 // header ──file──▶ contents ──▶ header ──block of zeros──▶ ended
+//    ├──sparse file in format 1.0──▶ sparseMap ──▶ contents
 //    └──pax records, GNU long name──▶ extended ──▶ header
 
 /// Reads a tar in the formats ustar, pax and GNU, however its bytes are cut. It keeps no contents.
@@ -10,19 +11,25 @@ public struct TarReader: Sendable {
   /// Bytes to pass over before the next header.
   private var padding = 0
   /// These apply to the next entry.
-  private var records: [String: Bytes] = [:]
+  private var records: [Bytes: Bytes] = [:]
   private var recordBytes = 0
+  private var sparseMap = SparseMap()
+  /// The rest of the current sparse file, in reverse order.
+  private var segments: [SparseMap.Segment] = []
 
-  /// Each entry gives `begin`, any number of `contents`, and `end`.
+  /// Each entry gives `begin`, any number of `contents` and `hole`, and `end`.
   public enum Event: Hashable, Sendable {
     case begin(TarEntry)
     case contents(Bytes)
+    /// A range of zeros in a sparse file.
+    case hole(sizeBytes: Int64)
     case end
   }
 
   private enum State: Equatable {
     case header
     case extended(type: Unicode.Scalar, sizeBytes: Int)
+    case sparseMap(sizeBytes: Int64, storedBytes: Int64)
     case contents(remainingBytes: Int64)
     case ended
   }
@@ -40,6 +47,12 @@ public struct TarReader: Sendable {
         if let block = gather(TarHeader.blockBytes, from: &input) { try begin(block, &events) }
       case .extended(let type, let size):
         if let text = gather(size, from: &input) { try note(text, type: type) }
+      case .sparseMap(let size, let stored):
+        guard let block = gather(TarHeader.blockBytes, from: &input) else { break }
+        let rest = stored - Int64(block.count)
+        guard rest >= 0 else { throw SparseMap.invalid }
+        state = .sparseMap(sizeBytes: size, storedBytes: rest)
+        if try sparseMap.read(block: block) { try beginSparse(size, storedBytes: rest, &events) }
       case .contents(let remaining):
         let part = Self.take(Int(remaining), from: &input)
         events.append(.contents(part))
@@ -84,15 +97,38 @@ public struct TarReader: Sendable {
       state = .extended(type: header.type, sizeBytes: size)
       return
     }
-    let entry = try header.entry(with: records)
+    var entry = try header.entry(with: records)
+    let sparseSize = records["GNU.sparse.realsize"] ?? records["GNU.sparse.size"]
+    let isMapInContents = records["GNU.sparse.major"] == "1"
     (records, recordBytes) = ([:], 0)
+    let stored: Int64 = if case .file(let size) = entry.kind { size } else { 0 }
+    padding = TarHeader.padding(after: stored)
+    guard case .file = entry.kind, let sparseSize else {
+      sparseMap = SparseMap()
+      events.append(.begin(entry))
+      return expect(stored, &events)
+    }
+    let size = try SparseMap.number(sparseSize.array)
+    entry.kind = .file(sizeBytes: size)
     events.append(.begin(entry))
-    let size: Int64 = if case .file(let size) = entry.kind { size } else { 0 }
-    padding = TarHeader.padding(after: size)
-    expect(size, &events)
+    state = .sparseMap(sizeBytes: size, storedBytes: stored)
+    if !isMapInContents { try beginSparse(size, storedBytes: stored, &events) }
   }
 
-  private mutating func expect(_ remaining: Int64, _ events: inout [Event]) {
+  private mutating func beginSparse(
+    _ sizeBytes: Int64, storedBytes: Int64, _ events: inout [Event]
+  ) throws(ImageError) {
+    segments = try sparseMap.segments(sizeBytes: sizeBytes, storedBytes: storedBytes).reversed()
+    sparseMap = SparseMap()
+    expect(0, &events)
+  }
+
+  private mutating func expect(_ count: Int64, _ events: inout [Event]) {
+    var remaining = count
+    while remaining == 0, let next = segments.popLast() {
+      if next.holeBytes > 0 { events.append(.hole(sizeBytes: next.holeBytes)) }
+      remaining = next.dataBytes
+    }
     state = remaining > 0 ? .contents(remainingBytes: remaining) : .header
     if remaining == 0 { events.append(.end) }
   }
@@ -115,7 +151,9 @@ public struct TarReader: Sendable {
         let equals = rest.firstOffset(from: space, where: { $0 == UInt8(ascii: "=") }),
         let length = Int(rest.prefix(space).name), equals + 1 < length, length <= rest.count
       else { throw .tar("an extended (PAX) file header is malformed") }
-      records[rest[(space + 1)..<equals].name] = rest[(equals + 1)..<(length - 1)]
+      let (key, value) = (rest[(space + 1)..<equals], rest[(equals + 1)..<(length - 1)])
+      records[key] = value
+      try sparseMap.read(record: key, value)
       rest = rest.dropFirst(length)
     }
   }

@@ -21,7 +21,8 @@ struct ContainerRoot {
     // The kernel refuses a folder that is named twice, and the higher one hides the lower anyway.
     var seen: Set<String> = []
     var lower = layers.reversed().filter { seen.insert($0).inserted }
-    guard lower.count <= Self.layersMax else {
+    // The image store can add one layer of directory metadata to the layers of an image.
+    guard lower.count <= Self.layersMax + 1 else {
       throw HostFailure(
         "the image has \(lower.count) layers; at most \(Self.layersMax) can be mounted: "
           + "rebuild the image with fewer layers")

@@ -1,0 +1,82 @@
+import Base
+import ImageStoreCore
+import Linux
+
+/// Unpacks the missing layers of one image in a workspace, and moves them to the image directory.
+struct LayerInstallation: Sendable {
+  private let image: StoredImage
+  private let workspace: Workspace
+  private let catalog: ImageCatalog
+  /// The temporary path of each layer.
+  private let drafts: [String]
+
+  private var store: ImageDirectory { workspace.folder }
+
+  /// The workspace must have claimed the contents of the image.
+  init(of image: StoredImage, in workspace: Workspace) throws {
+    self.image = image
+    self.workspace = workspace
+    catalog = try workspace.folder.catalog()
+    drafts = image.layers.map { _ in workspace.freshPath() }
+  }
+
+  /// Unpacks a layer whose blob is stored. Different layers can be unpacked concurrently.
+  func unpack(layer index: Int) throws {
+    let (blob, diffID) = (image.layers[index], image.diffIDs[index])
+    let isPresent = Files.exists(store.layer(diffID))
+    // A layer that an earlier release unpacked has no list of directories.
+    let isComplete = isPresent && Files.exists(store.directoriesFile(diffID))
+    if isComplete, catalog.knows(blob, toUnpackTo: diffID) { return }
+    let unpacker = try LayerUnpacker(creating: drafts[index], writesContents: !isPresent)
+    let actual = try Files.open(store.blob(blob), .read).readTar(unpacker.handle)
+    guard actual == diffID else { throw ImageError.wrongDiffID(expected: diffID, actual: actual) }
+    let directories = try unpacker.finish()
+    try Files.open(directoriesDraft(index), [.write, .create]).write(directories.encoded)
+    if isPresent { try Mounts.removeTree(drafts[index]) }
+  }
+
+  /// Creates the metadata layer if the image needs one, and makes everything durable and visible.
+  func commit() throws {
+    let layers = zip(drafts, image.diffIDs.map(store.layer)).map(Move.init)
+    let lists = drafts.indices.map {
+      Move(source: directoriesDraft($0), target: store.directoriesFile(image.diffIDs[$0]))
+    }
+    let metadata = Move(source: workspace.freshPath(), target: store.metadataLayer(image.id))
+    if !Files.exists(metadata.target) {
+      try Self.makeMetadataLayer(
+        at: metadata.source, layers: layers.map(\.currentPath), lists: lists.map(\.currentPath))
+    }
+    let moves = (lists + layers + [metadata]).filter { Files.exists($0.source) }
+    if moves.isEmpty { return }
+    try Files.syncFileSystem(of: store.path)
+    try store.locked {
+      for move in moves where !Files.exists(move.target) {
+        try Files.rename(move.source, to: move.target)
+      }
+    }
+    try Files.syncFolder(store.metadata)
+  }
+
+  private struct Move {
+    let source: String
+    let target: String
+
+    var currentPath: String { Files.exists(target) ? target : source }
+  }
+
+  private func directoriesDraft(_ index: Int) -> String { drafts[index] + ".directories" }
+
+  private static func makeMetadataLayer(at path: String, layers: [String], lists: [String]) throws {
+    let directories = try lists.map { try LayerDirectories(decoding: Files.read($0), file: $0) }
+    let entries = try MetadataLayerPlan.entries(for: directories) { layer, path, followsLinks in
+      try LayerTree(layers[layer]).lookUp(path, followsLinks: followsLinks)
+    }
+    if entries.isEmpty { return }
+    let unpacker = try LayerUnpacker(creating: path, writesContents: false)
+    for entry in entries {
+      try unpacker.handle(.begin(entry))
+      try unpacker.handle(.end)
+    }
+    _ = try unpacker.finish()
+  }
+}

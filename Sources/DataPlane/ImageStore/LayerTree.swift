@@ -1,0 +1,97 @@
+import Base
+import ImageStoreCore
+import Linux
+
+/// Resolves paths in an unpacked layer, with the layer as the root directory.
+///
+/// The kernel is never asked to follow a symbolic link, so no path can lead out of the layer.
+final class LayerTree {
+  private let root: FileDescriptor
+
+  /// An open directory, and its path without symbolic links.
+  final class Directory {
+    let path: TarPath
+    private let descriptor: FileDescriptor
+
+    fileprivate init(_ path: TarPath, descriptor: consuming FileDescriptor) {
+      self.path = path
+      self.descriptor = descriptor
+    }
+
+    /// Calls `body` with an entry of this directory, which stays open during the call.
+    func with<Value>(_ name: Bytes, _ body: (RawDirectoryEntry) throws -> Value) rethrows -> Value {
+      defer { withExtendedLifetime(self) {} }
+      return try body(RawDirectoryEntry(name, in: descriptor))
+    }
+  }
+
+  /// Creates a missing directory. `isWhiteout` tells whether a whiteout is in its place.
+  typealias Create = (RawDirectoryEntry, TarPath, _ isWhiteout: Bool) throws -> Void
+
+  /// ELOOP.
+  private static let symbolicLinkFound = Errno(rawValue: 40)
+  /// The limit of Linux for one path.
+  private static let linksMax = 40
+
+  init(_ path: String) throws(Errno) {
+    root = try Files.open(path, [.read, .folder])
+  }
+
+  /// Opens a directory, or returns nil if a component is missing or is not a directory itself.
+  func existing(_ path: TarPath) throws(Errno) -> Directory? {
+    do throws(Errno) {
+      return try open(path)
+    } catch {
+      guard [.notFound, .notFolder, Self.symbolicLinkFound].contains(error) else { throw error }
+      return nil
+    }
+  }
+
+  /// Opens a directory, following symbolic links. Without `create`, a missing one is an error.
+  func resolve(_ path: TarPath, create: Create? = nil) throws -> Directory {
+    if let found = try existing(path) { return found }
+    var (current, links) = (try open(.root), 0)
+    var pending = Array(path.parts.reversed())
+    while let name = pending.popLast() {
+      if name == "." { continue }
+      let next = name == ".." ? current.path.parent : current.path.appending(name)
+      let target: Bytes? = try current.with(name) { entry in
+        let kind = name == ".." ? .folder : try entry.status()?.kind
+        if kind == .link { return try entry.linkTarget() }
+        if kind == nil || kind == .characterDevice { try create?(entry, next, kind != nil) }
+        return nil
+      }
+      guard let target else {
+        current = try open(next)
+        continue
+      }
+      links += 1
+      guard links <= Self.linksMax else { throw Self.symbolicLinkFound }
+      if target.hasPrefix("/") { current = try open(.root) }
+      pending += TarPath.components(of: target).reversed()
+    }
+    return current
+  }
+
+  func lookUp(_ path: TarPath, followsLinks: Bool) throws -> MetadataLayerPlan.Found {
+    let directory: Directory
+    do {
+      directory = try followsLinks ? resolve(path) : open(path)
+    } catch let error as Errno {
+      if error == .notFound { return .nothing }
+      guard error == .notFolder || error == Self.symbolicLinkFound else { throw error }
+      return .other
+    }
+    guard let status = try directory.with(".", { try $0.status() }) else { return .nothing }
+    var entry = TarEntry(
+      path: directory.path, kind: .folder, mode: status.mode, user: status.owner,
+      group: status.group)
+    entry.modified = .nanoseconds(status.modifiedNanoseconds)
+    return .directory(entry)
+  }
+
+  /// Opens a directory whose path contains no symbolic link.
+  func open(_ path: TarPath) throws(Errno) -> Directory {
+    Directory(path, descriptor: try RawDirectoryEntry.openDirectory(path.bytes, below: root))
+  }
+}

@@ -1,0 +1,65 @@
+public import Base
+import JSON
+
+/// The properties of an unpacked layer's directories that lstat(2) does not report.
+public struct LayerDirectories: Equatable, Sendable {
+  /// The keys contain no symbolic links. A directory without a key has the default properties.
+  public let properties: [TarPath: Properties]
+
+  public struct Properties: Equatable, Sendable {
+    /// Whether the tar has entries in the directory, but no entry for the directory itself.
+    public var isImplicit = false
+    public var isOpaque = false
+    public var hasWhiteouts = false
+    /// Extended attributes by name.
+    public var attributes: [Bytes: Bytes] = [:]
+
+    public init() {}
+  }
+
+  public init(_ properties: [TarPath: Properties]) {
+    self.properties = properties.filter { $0.value != Properties() }
+  }
+
+  public init(decoding bytes: Bytes, file: String) throws(ImageError) {
+    let damaged = ImageError.malformed(file, reason: "it is damaged; delete it and try again")
+    let document: JSONValue
+    do {
+      document = try JSONValue(parsing: bytes, options: JSONOptions(bytesMax: bytes.count))
+    } catch {
+      throw damaged
+    }
+    guard let records = document.array else { throw damaged }
+    var all: [TarPath: Properties] = [:]
+    for record in records {
+      guard let path = record["path"]?.string.flatMap(Base64.decode) else { throw damaged }
+      var found = Properties()
+      found.isImplicit = record["implicit"]?.bool == true
+      found.isOpaque = record["opaque"]?.bool == true
+      found.hasWhiteouts = record["whiteouts"]?.bool == true
+      let (names, values) = (record.texts("names"), record.texts("values"))
+      for (name, value) in zip(names.map(Base64.decode), values.map(Base64.decode)) {
+        guard let name, let value else { throw damaged }
+        found.attributes[name] = value
+      }
+      all[TarPath(bytes: path)] = found
+    }
+    properties = all
+  }
+
+  public subscript(path: TarPath) -> Properties { properties[path] ?? Properties() }
+
+  public var encoded: Bytes {
+    let records = properties.keys.sorted().map { path -> JSONValue in
+      let found = self[path]
+      let attributes = found.attributes.sorted { $0.key < $1.key }
+      return [
+        "path": .string(Base64.encode(path.bytes)), "implicit": .bool(found.isImplicit),
+        "opaque": .bool(found.isOpaque), "whiteouts": .bool(found.hasWhiteouts),
+        "names": JSONValue(texts: attributes.map { Base64.encode($0.key) }),
+        "values": JSONValue(texts: attributes.map { Base64.encode($0.value) }),
+      ]
+    }
+    return Bytes(JSONValue.array(records).text())
+  }
+}
