@@ -81,6 +81,15 @@ class Certificates(lab.Case):
         self.kubectl("certificate", "approve", "n1")
         self.assertEqual(self.trusts(self.issued("n1")), [("agent-ca", "sslserver")])
 
+    def test_no_node_gets_a_serving_certificate_for_the_kubernetes_service(self):
+        for number, name in enumerate(["DNS:Kubernetes.default.svc", "IP:10.96.0.1", "IP:::ffff:10.96.0.1"]):
+            csr = f"service-{number}"
+            request = self.request("/O=system:nodes/CN=system:node:n1", "-addext", f"subjectAltName=DNS:n1,{name}")
+            self.send(csr, request, signer="kubernetes.io/kubelet-serving", usage="server auth")
+            self.kubectl("certificate", "approve", csr)
+            lab.until(lambda: "impersonate the API server" in str(self.status(csr)), lambda: self.status(csr))
+            self.assertNotIn("certificate", self.status(csr))
+
     def test_a_bootstrap_user_gets_no_certificate_for_an_existing_node(self):
         user = ("--as=system:bootstrap:abcdef", "--as-group=system:bootstrappers")
         for role in "node-bootstrapper", "certificates.k8s.io:certificatesigningrequests:nodeclient":

@@ -67,8 +67,8 @@ class WhileRunning(lab.Case):
         load.pass_a_round()
 
     def await_publication(self):
-        trusted = Path(f"{self.cluster.folder}/pki/api-ca.crt")
-        lab.until(lambda: trusted.read_text() == self.kubectl(
+        trusted = [Path(f"{self.cluster.folder}/pki/{name}.crt") for name in ("api-ca", "agent-ca")]
+        lab.until(lambda: "".join(path.read_text() for path in trusted) == self.kubectl(
             "get", "configmap/kube-root-ca.crt", r"-ojsonpath={.data.ca\.crt}").stdout, "the pods' ca.crt")
 
     def connection_error(self, kubeconfig):

@@ -27,10 +27,17 @@ struct HostUpkeep {
       return try upkeep.run()
     }
     var outcome = Outcome()
-    if try renewsAll || nextRenewal() == nil {
-      outcome.made = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
+    // A control plane host of an older release omits the address from a node's serving certificate.
+    let isDue = try renewsAll || nextRenewal(requiresNodeAddress: false) == nil
+    if try isDue || nextRenewal() == nil {
+      do {
+        outcome.made = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
+      } catch {
+        // Otherwise the certificates still work, and the next check requests the address again.
+        if isDue { throw error }
+      }
     }
-    guard let due = try nextRenewal() else {
+    guard let due = try nextRenewal(requiresNodeAddress: false) else {
       throw CommandError(
         "the certificates that were just issued to this host are already due for renewal",
         advice: "check that the clocks of this host and the control plane hosts are correct")
@@ -39,11 +46,12 @@ struct HostUpkeep {
     return outcome
   }
 
-  /// Returns nil where a leaf is due now.
-  private func nextRenewal() throws -> WallTime? {
+  /// Returns nil if a certificate must be renewed now.
+  private func nextRenewal(requiresNodeAddress: Bool = true) throws -> WallTime? {
     let (now, validity) = (Machine.wallTime(), plan.certificateTerms.leafValidity)
     var due = WallTime(milliseconds: .max)
-    for leaf in Leaf.all(of: plan, in: folder) {
+    for var leaf in Leaf.all(of: plan, in: folder) {
+      if !requiresNodeAddress, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
       guard let known = try files.leaf(leaf.name),
         let signer = try files.certificates(leaf.door.authority).first,
         leaf.isMet(by: known, signer: signer, at: now, validity: validity)

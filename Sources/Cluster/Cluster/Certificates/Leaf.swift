@@ -43,13 +43,14 @@ struct Leaf {
   /// Lists the leaves that the plan's host needs.
   static func all(of plan: ClusterPlan, in folder: ClusterDirectory) -> [Leaf] {
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
+    let network = plan.activeNetwork(in: folder)
     var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
     leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
     leaves += plan.components.map { storeClient($0.name, role: $0.role) }
     if plan.isStoreOnly {
       leaves += ClusterComponent.Role.allCases.compactMap { sidecar($0, in: plan) }
     }
-    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan) }
+    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan, at: network?.site(of: $0)) }
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
     let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
@@ -151,12 +152,23 @@ struct Leaf {
     return host.roles.contains(.controlPlane) ? [client, registrar] : [client]
   }
 
-  private static func leaves(ofNode node: String, in plan: ClusterPlan) -> [Leaf] {
-    [
+  private static func leaves(
+    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.Site?
+  ) -> [Leaf] {
+    let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
+    // Pods trust the agents' CA, and a joining host chooses its own address. It must not get a
+    // certificate for an address of the API servers.
+    let isReserved =
+      plan.serviceRanges.contains { $0.contains(address) }
+      || !plan.roles.contains(.controlPlane)
+        && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
+    return [
       storeClient(ofNode: node, in: plan),
       Leaf(name: "api/\(node)", door: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
-      // API servers ask for the node by name, wherever its agent listens.
-      Leaf(name: "agents/\(node)", door: .agents, user: node, usage: .server, hostNames: [node]),
+      // API servers verify the node's name, and other clients its address.
+      Leaf(
+        name: "agents/\(node)", door: .agents, user: node, usage: .server, hostNames: [node],
+        addresses: isReserved ? [] : ["\(address)"]),
     ]
   }
 }

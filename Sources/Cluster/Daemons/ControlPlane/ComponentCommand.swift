@@ -93,6 +93,10 @@ struct ComponentCommand: Sendable {
       help: "PEM CA bundle for verifying the API servers; published in every namespace in the "
         + "kube-root-ca.crt ConfigMap")
     flags.declare(
+      "kubelet-certificate-authority", .text,
+      help: "PEM CA bundle for verifying node agents; appended to --root-ca-file in the "
+        + "kube-root-ca.crt ConfigMap")
+    flags.declare(
       "client-ca-file", .text,
       help:
         "PEM CA bundle for verifying API clients; published for extension API servers in the "
@@ -165,10 +169,14 @@ struct ComponentCommand: Sendable {
   private func apiServers(_ values: FlagValues) -> APIServerFacts? {
     var facts = APIServerFacts()
     guard let root = certificates("root-ca-file", values),
+      let agents = certificates("kubelet-certificate-authority", values),
       let clients = certificates("client-ca-file", values),
       let proxies = certificates("requestheader-client-ca-file", values)
     else { return nil }
     facts.rootCertificates = root
+    if !root.isEmpty, !agents.isEmpty, agents != root {
+      facts.rootCertificates += (root.utf8.last == UInt8(ascii: "\n") ? "" : "\n") + agents
+    }
     facts.clientCertificates = clients
     facts.proxyCertificates = proxies
     facts.proxyNames = values.list("requestheader-allowed-names")

@@ -1,4 +1,5 @@
 import Base
+import JSON
 import ObjectRules
 import Objects
 import ReconcilerKit
@@ -49,10 +50,25 @@ enum SignerPolicy {
       ? nil : "email and URI subjectAltNames are not allowed"
   }
 
-  /// API servers know an agent by its node's name, so no node may serve under another one's.
+  /// Rejects the names of other nodes, which API servers verify, and the names and addresses of the
+  /// `kubernetes` Service, because pods trust this signer's CA.
   static func objection(toServing names: RequestedNames, in view: ClusterView) -> String? {
     let hosts = names.alternativeNames.filter { $0.form == .host }.map {
       $0.value.text.lowercased()
+    }
+    let service = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]?.json["spec"]
+    let reserved =
+      ([service?["clusterIP"]].compactMap(\.self) + (service?["clusterIPs"]?.array ?? []))
+      .compactMap { $0.string.flatMap { IPAddress($0) } }
+    let addresses = names.alternativeNames.filter { $0.form == .address }.map(\.value.array)
+    // Go treats an IPv4-mapped IPv6 address as the IPv4 address.
+    let mapped: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
+    let address = reserved.first {
+      addresses.contains($0.octets) || addresses.contains(mapped + $0.octets)
+    }
+    let host = hosts.first { $0 == "kubernetes" || $0.hasPrefix(bytes: "kubernetes.") }
+    if let name = host ?? address?.description {
+      return "the subjectAltName \(name) could be used to impersonate the API server"
     }
     let foreign = hosts.first { host in
       host.contains("*")

@@ -8,7 +8,9 @@ public import ReconcilerKit
 public struct SigningReconciler: Reconciler {
   public let name = "csrsigning"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.certificateSigningRequest), .objects(.node)]
+  public let collections: [Collection] = [
+    .objects(.certificateSigningRequest), .objects(.node), .objects(.service),
+  ]
   private let signers: CertificateSigners
 
   /// A certificate begins this much in the past, because the clocks of hosts differ.
