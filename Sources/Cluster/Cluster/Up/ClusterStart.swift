@@ -52,6 +52,7 @@ struct ClusterStart {
         try await awaitProcesses(plan)
       }
       try await arrival.announce()
+      try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
       let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
       if let result = try await check.run(timeout: .seconds(20)) {
         steps.done("pod network", result)

@@ -151,6 +151,7 @@ struct Upgrade {
     }
     try await updateRoles()
     try await replace(try outdated(under: try files.write()))
+    try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once users are used.

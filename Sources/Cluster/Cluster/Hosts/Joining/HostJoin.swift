@@ -2,11 +2,7 @@ import ClusterCore
 import CommandKit
 import EtcdAPI
 import EventLoop
-import JSON
 import Linux
-import Objects
-import ReconcilerKit
-import Registry
 import StoreClient
 
 /// The steps by which a host and its servers become a part of a cluster of several hosts. Every
@@ -105,7 +101,8 @@ struct HostJoin {
         _ = try await store.replace(authoritiesOf: 0, with: authorities)
       }
       if plan.roles.isSuperset(of: [.controlPlane, .node]) {
-        try await label(node: membership.host.name, ObjectAccess(client: store.client))
+        try await ControlPlaneLabel(loop: loop)
+          .add(toNode: membership.host.name, ObjectAccess(client: store.client))
       }
       _ = try await store.update { records in
         let roster = records.roster
@@ -119,27 +116,5 @@ struct HostJoin {
       try Membership.keep(try await store.records().roster.servers, in: folder)
     }
     steps.done("announced", "the other hosts can now use the servers on this host")
-  }
-
-  /// Gives a control host's Node the label by which kubectl shows its role, and manifests choose
-  /// it.
-  private func label(node name: String, _ access: ObjectAccess) async throws {
-    let key = ObjectKey(.node, name: name)
-    try await loop.awaiting(within: .seconds(20)) {
-      CommandError(
-        "timed out waiting for the Node \(name) to be registered",
-        advice: "run 'keelson up' on this host to finish the setup")
-    } _: { () -> Bool? in
-      let view = try await access.view(of: [key])
-      guard let node = view[key] else { return nil }
-      var labelled = node.json
-      labelled.edit("metadata") {
-        $0.edit("labels") { $0["node-role.kubernetes.io/control-plane"] = "" }
-      }
-      var context = ObjectAccess.context()
-      let transaction = try access.registry.transaction(
-        for: Step([.update(from: node, to: labelled)]), in: view, context: &context)
-      return try await access.commit(transaction) ? true : nil
-    }
   }
 }

@@ -1,0 +1,49 @@
+import CommandKit
+import EventLoop
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+import StoreClient
+
+/// The label `node-role.kubernetes.io/control-plane`, which a node is not allowed to set on itself.
+struct ControlPlaneLabel {
+  let loop: EventLoop
+
+  private static let key = "node-role.kubernetes.io/control-plane"
+
+  /// Waits for the Node, and adds the label if it is missing.
+  func add(toNode name: String, _ access: ObjectAccess) async throws {
+    let key = ObjectKey(.node, name: name)
+    try await loop.awaiting(within: .seconds(20)) {
+      CommandError(
+        "timed out waiting for the Node \(name) to be registered",
+        advice: "run 'keelson up' on this host to finish the setup")
+    } _: { () -> Bool? in
+      let view = try await access.view(of: [key])
+      // An earlier write would conflict with the first update of the status.
+      guard let node = view[key], node.json["status"]?["addresses"] != nil else { return nil }
+      guard node.meta.labels[Self.key] == nil else { return true }
+      var labeled = node.json
+      labeled.edit("metadata") { $0.edit("labels") { $0[Self.key] = "" } }
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([.update(from: node, to: labeled)]), in: view, context: &context)
+      return try await access.commit(transaction) ? true : nil
+    }
+  }
+
+  /// Labels the first node of a single-host cluster. A failure is only a warning, because a cluster
+  /// whose store is full must still start.
+  func addToFirstNode(of plan: ClusterPlan, in folder: ClusterDirectory) async throws {
+    guard plan.membership == nil, let name = plan.nodes.first else { return }
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    do {
+      try await add(toNode: name, ObjectAccess(client: client))
+    } catch {
+      let reason = (error as? CommandError)?.message ?? "\(error)"
+      complain("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")
+    }
+    await client.close()
+  }
+}
