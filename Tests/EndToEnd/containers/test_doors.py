@@ -93,7 +93,7 @@ class OneAuthority(lab.Case):
         self.assertEqual([leaf for leaf in leaves if curl(leaf, f"localhost:{self.cluster.port}/api/v1/secrets") == "200"],
                          ["api/kubernetes-admin"])
         self.assertEqual([leaf for leaf in leaves if curl(leaf, f"n1:{agent}/containerLogs/{self.namespace}/talker/main") == "200"],
-                         ["agents/kube-apiserver"])
+                         ["api/kubernetes-admin", "agents/kube-apiserver"])
         for leaf in leaves:
             curl(leaf, f"localhost:{member['peerPort']}")
         lab.until(lambda: self.cluster.log("s1").count("is not allowed") == len(leaves) - 1, lambda: self.cluster.log("s1"))

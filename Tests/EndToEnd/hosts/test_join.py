@@ -162,6 +162,17 @@ class Joined(machines.Case):
     def test_kubectl_shows_which_nodes_are_control_hosts(self):
         self.assertEqual(re.findall(r"(\w+) +Ready +control-plane", self.first.kubectl("get", "nodes")), ["c1", "c2", "c3"])
 
+    def test_every_agent_accepts_a_token_and_verifies_with_the_ca_of_pods(self):
+        self.first.kubectl("create", "serviceaccount", "scraper")
+        self.first.kubectl("create", "clusterrolebinding", "scraper", "--clusterrole=system:kubelet-api-admin",
+                           "--serviceaccount=default:scraper")
+        token = self.first.kubectl("create", "token", "scraper").strip()
+        bundle = self.first.kubectl("get", "configmap/kube-root-ca.crt", r"-ojsonpath={.data.ca\.crt}")
+        for host in self.hosts:
+            page = lab.run("curl", "-sSf", "--cacert", "/dev/stdin", "-H", f"Authorization: Bearer {token}",
+                           f"https://{host.address}:10250/metrics", input=bundle).stdout
+            self.assertIn(f'kubelet_node_name{{node="{host.name}"}} 1', page)
+
     def test_only_control_hosts_can_have_the_keys_of_authorities(self):
         node = self.nodes[0]
         self.assertEqual(list(node.disk.glob("pki/*.key")), [])

@@ -226,6 +226,7 @@ struct ClusterCommands {
       let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
       return flags + wishes + serviceRangeFlags + [
         "--root-ca-file", trusted(.api),
+        "--kubelet-certificate-authority", trusted(.agents),
         "--client-ca-file", trusted(.api),
         "--requestheader-client-ca-file", trusted(.agents),
         "--requestheader-allowed-names", Leaf.frontProxyName,
@@ -264,13 +265,18 @@ struct ClusterCommands {
       (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
       "--tls-cert-file", folder.certificate("agents/\(node)"),
       "--tls-private-key-file", folder.key("agents/\(node)"),
-      "--client-ca-file", trusted(.agents), "--port",
-      plan.membership == nil ? "0" : "\(Membership.agentPort)",
+      "--client-ca-file", trusted(.agents),
       "--api-servers", apiServers(at: host(seenFrom: site)),
       "--api-cacert", trusted(.api),
       "--api-cert", folder.certificate("api/\(node)"), "--api-key", folder.key("api/\(node)"),
       "--image-dir", folder.images, "--registries", folder.registriesFile,
     ]
+    if plan.membership != nil {
+      flags += ["--port", "\(Membership.agentPort)"]
+    } else if node != (site?.nodes ?? plan.nodes).first {
+      // The first node at an address has the default port, unless another cluster uses it.
+      flags += ["--port", "0"]
+    }
     flags += clientFlags(ofNode: node, at: site)
     if !plan.network.enforcesPolicies { flags += ["--policy", "off"] }
     guard let network else { return flags }

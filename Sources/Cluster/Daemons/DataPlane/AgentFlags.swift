@@ -1,6 +1,5 @@
 public import Base
 public import CommandKit
-import Crypto
 import Linux
 import NodeAgent
 public import NodeAgentCore
@@ -46,18 +45,7 @@ public struct AgentFlags {
       "address", .text, default: "127.0.0.1",
       help: "IP address to listen on and to report as the node's InternalIP; for dual-stack, "
         + "append a comma and an IPv6 address")
-    flags.declare(
-      "port", .integer, default: "10250",
-      help: "HTTPS port on which to serve logs, exec and metrics to API servers; 0 selects a free "
-        + "port")
-    flags.declare(
-      "tls-cert-file", .text,
-      help: "PEM serving certificate for the agent's HTTPS port (--port); must include the node "
-        + "name as a DNS name; if unset, the port is not opened")
-    flags.declare("tls-private-key-file", .text, help: "PEM private key for --tls-cert-file")
-    flags.declare(
-      "client-ca-file", .text,
-      help: "PEM CA bundle for verifying clients that connect to the agent's HTTPS port (--port)")
+    declarePort(in: &flags)
     flags.declare(
       "restart-backoff", .duration, default: "10s",
       help: "initial back-off delay for a container that keeps failing; doubles up to 5m")
@@ -258,28 +246,6 @@ public struct AgentFlags {
     if values.isGiven("resolv-conf") { network.resolverFile = try path("resolv-conf") ?? "" }
     network.allowedUnsafeSysctls = values.list("allowed-unsafe-sysctls")
     return network
-  }
-
-  func agentPort() throws -> AgentPortConfiguration? {
-    let files = ["tls-cert-file", "tls-private-key-file", "client-ca-file"].map { values.text($0) }
-    if files.allSatisfy(\.isEmpty) { return nil }
-    guard !files.contains(where: \.isEmpty) else {
-      throw BadFlag(
-        "--tls-cert-file, --tls-private-key-file and --client-ca-file must be set together")
-    }
-    guard let host = SocketHost(address) else {
-      throw BadFlag("--address: expected an IP address of this host, such as 192.0.2.10")
-    }
-    guard let port = UInt16(exactly: values.integer("port")) else {
-      throw BadFlag("--port: must be between 0 and 65535")
-    }
-    let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
-    let tls = try TLSContext(
-      .server(credentials, trustedFile: files[2], protocols: ["http/1.1"]).restricted(
-        by: values.tlsPolicy()))
-    return AgentPortConfiguration(
-      address: SocketAddress(host, port: port), tls: tls,
-      clients: [Self.apiServerName])
   }
 
   /// The path is made absolute, since supervisors and plugins run in other folders.

@@ -1,24 +1,32 @@
-/// Passes `GET /api/v1/nodes/<node>/proxy/<page>` on to the node's agent, for a few pages.
+import HTTP
+
+/// Forwards `GET /api/v1/nodes/<node>/proxy/<path>` to the node agent, for read-only endpoints.
 ///
-/// Kubernetes passes every path on, so that the right to read a node's metrics is enough to run
-/// commands in its pods. Here it is not.
+/// Kubernetes forwards every path, so that permission to read a node's metrics also allows running
+/// commands in its pods. Keelson does not.
 enum NodeProxy {
-  private static let pages = [
-    "healthz", "metrics", "metrics/cadvisor", "metrics/resource", "stats/summary", "metrics/proxy",
-    "metrics/dns", "metrics/scheduler", "metrics/controller-manager",
+  private static let paths = [
+    "healthz", "configz", "pods", "runningpods", "stats/summary", "metrics", "metrics/cadvisor",
+    "metrics/resource", "metrics/probes", "metrics/proxy", "metrics/dns", "metrics/scheduler",
+    "metrics/controller-manager",
   ]
 
   static func verdict(
     _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
   ) throws(APIStatus) -> Verdict {
-    let page = asked.rest.joined(separator: "/")
-    guard asked.namespace.isEmpty, !asked.isWatchPath, pages.contains(page) else {
+    var path = asked.rest.map(PercentEncoding.encoded).joined(separator: "/")
+    let isLog = asked.rest.first == "logs" && !asked.rest.contains("..")
+    guard asked.namespace.isEmpty, !asked.isWatchPath, isLog || paths.contains(path) else {
       throw .noSuchPath
     }
     guard exchange.request.method == "GET" else { throw .methodNotAllowed }
-    let (address, port) = try PodLocation.agent(of: asked.name, for: "metrics", in: serving.view)
+    if isLog, let query = exchange.info.target["query"] {
+      path += "?query=" + PercentEncoding.encoded(query)
+    }
+    let (address, port) = try PodLocation.agent(
+      of: asked.name, for: "the kubelet API", in: serving.view)
     return .forward(
       AgentRequest(
-        node: asked.name, address: address, port: port, method: "GET", target: "/\(page)"))
+        node: asked.name, address: address, port: port, method: "GET", target: "/\(path)"))
   }
 }

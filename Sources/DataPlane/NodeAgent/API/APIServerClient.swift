@@ -4,14 +4,15 @@ import HTTP
 import NodeAgentCore
 import Transport
 
-/// Asks the API servers for pods' tokens and writes pods' Events, as `system:node:NAME`.
-///
-/// Every verb is for the loop's thread.
+/// Requests pods' tokens and access reviews from the API servers, and writes pods' Events, as
+/// `system:node:NAME`. Use it only on the loop's thread.
 final class APIServerClient {
+  /// Called after each request. The status is nil if there was no response.
+  var onResponse: (_ method: String, _ status: Int?) -> Void = { _, _ in }
   private let loop: EventLoop
   private let logger: Logger
-  /// Each has a connection of its own, so that no token waits for the store to write an Event.
-  private let clients: (tokens: HTTPClient, events: HTTPClient)?
+  /// Each has a connection of its own, so that no token waits for an Event or a review.
+  private let clients: (tokens: HTTPClient, events: HTTPClient, reviews: HTTPClient)?
   private let servers: [HTTPClient.Server]
   private let recorder: CoreHost<EventRecorder>
   private var areEventsFailing = false
@@ -24,7 +25,7 @@ final class APIServerClient {
     servers = configuration.apiServers?.endpoints.map { .init($0) } ?? []
     clients = configuration.apiServers.map { servers in
       func client() -> HTTPClient { HTTPClient(loop: loop, settings: servers.settings) }
-      return (client(), client())
+      return (client(), client(), client())
     }
     recorder = CoreHost(EventRecorder(node: configuration.node), on: loop)
     recorder.carryOut { [weak self] in self?.perform($0) }
@@ -49,6 +50,29 @@ final class APIServerClient {
     }
   }
 
+  /// Sends a TokenReview or a SubjectAccessReview. `completion` never runs within this call.
+  func review(
+    _ review: AccessReview,
+    completion: @escaping (Result<AccessReview.Result, HostFailure>) -> Void
+  ) {
+    guard let clients else {
+      let failure = HostFailure(
+        "no API server is configured; start the node agent with --api-servers")
+      return loop.submitLocally { completion(.failure(failure)) }
+    }
+    send(review.call, by: clients.reviews) { outcome in
+      switch outcome {
+      case .success(let response):
+        completion(
+          Result { () throws(HostFailure) in
+            try review.result(status: Int(response.status.rawValue), body: response.body)
+          })
+      case .failure(let error):
+        completion(.failure(HostFailure("no API server is responding: \(error)")))
+      }
+    }
+  }
+
   /// Has the notice written as an Event a moment later, if there is an API server.
   func record(_ notice: PodNotice) {
     if clients != nil { recorder.take(.noticed(notice)) }
@@ -58,6 +82,7 @@ final class APIServerClient {
     recorder.close()
     clients?.tokens.close()
     clients?.events.close()
+    clients?.reviews.close()
   }
 
   private func perform(_ effect: EventRecorder.Effect) {
@@ -92,6 +117,12 @@ final class APIServerClient {
       "accept": "application/json", "content-type": call.contentType, "user-agent": "kubelet",
     ]
     let request = HTTPClient.Request(call.method, call.path, fields: fields, body: call.body)
-    client?.enqueue(request, toAnyOf: servers, timeout: Self.timeout, completion: completion)
+    client?.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [onResponse] outcome in
+      switch outcome {
+      case .success(let response): onResponse(call.method.text, Int(response.status.rawValue))
+      case .failure: onResponse(call.method.text, nil)
+      }
+      completion(outcome)
+    }
   }
 }

@@ -13,6 +13,11 @@ extension HostFacts {
     facts.system = try systemName()
     facts.architecture = ownArchitecture
     facts.boot = try HostIdentity.boot()
+    let machineFiles = ["/etc/machine-id", "/var/lib/dbus/machine-id"]
+    facts.machineID = identifier(in: machineFiles)
+    // Like the kubelet, fall back to the machine ID if the firmware provides none.
+    facts.systemUUID = identifier(
+      in: ["/sys/class/dmi/id/product_uuid", "/proc/device-tree/system-id"] + machineFiles)
     facts.runtimeVersion = "process://1"
     return facts
   }
@@ -38,6 +43,12 @@ extension HostFacts {
     #else
       "unknown"
     #endif
+  }
+
+  /// Returns the ID in the first of the files that is readable and not empty.
+  private static func identifier(in paths: [String]) -> String {
+    let found = paths.lazy.map { Files.kernelText($0).prefix { $0 != "\n" && $0 != "\0" } }
+    return String(found.first { !$0.isEmpty } ?? "")
   }
 
   private static func line(_ path: String) throws(Errno) -> String {

@@ -77,7 +77,7 @@ public final class NodeAgent {
     agent.crashContext?.reportCrashes()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
-    metrics = AgentMetrics(node: configuration.node, host: host)
+    metrics = AgentMetrics(configuration, host: host)
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     let policies =
       configuration.network.enforcesPolicies
@@ -104,6 +104,7 @@ public final class NodeAgent {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.folder, error)
     }
+    supplier.apiServer.onResponse = metrics.countAPIRequest
     host.carryOut { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
       // A client that follows a log learns that its container has ended.
@@ -122,6 +123,7 @@ public final class NodeAgent {
           self?.limitParentCgroup()
           metrics.recordChanged(of: uid)
         }
+        for case .called(let call, let outcome) in events { metrics.count(outcome, of: call) }
         for event in events { host.take(.runtime(event)) }
       }
     } catch {
@@ -188,8 +190,8 @@ public final class NodeAgent {
       let pages = try NodeEndpoints(
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try AgentPort(
-        wanted, agent: configuration, places: places, pages: pages, loop: loop,
-        logger: logger.named("logs"))
+        wanted, agent: configuration, places: places, pages: pages,
+        apiServer: supplier.apiServer, loop: loop, logger: logger.named("logs"))
       agentPort = port
       logger.info("serving container logs and streams", ["address": port.address])
     } catch {

@@ -1,12 +1,15 @@
 import Base
+import Crypto
 import EventLoop
 import Linux
 import NodeAgentCore
+import Transport
 
 /// Counts what the agent itself does, for `/metrics`. It is used on the loop's thread only.
 final class AgentMetrics {
   private let host: CoreHost<AgentCore>
   private let registry = MetricsRegistry()
+  private(set) var probes = ProbeCounts()
   private let runningPods: Gauge
   private let runningContainers: Gauge
   private let startDurations: Histogram
@@ -17,7 +20,8 @@ final class AgentMetrics {
 
   private static let startSecondsBounds = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 300, 1800]
 
-  init(node: String, host: CoreHost<AgentCore>) {
+  init(_ configuration: AgentConfiguration, host: CoreHost<AgentCore>) {
+    let node = configuration.node
     self.host = host
     registry.addProcessMetrics()
     registry.gauge("kubelet_node_name", help: "Name of the node.", labels: ["node": node]).set(1)
@@ -30,6 +34,39 @@ final class AgentMetrics {
       "kubelet_pod_start_duration_seconds",
       help: "Seconds from when the node first sees a pod until its last container starts.",
       bounds: Self.startSecondsBounds)
+    registry.gauge(
+      "kubernetes_build_info", help: "Always 1, with the Kubernetes version as labels.",
+      labels: ["git_version": HostFacts.kubeletVersion]
+    ).set(1)
+    addLifetime(of: "server", configuration.agentPort?.tls)
+    addLifetime(of: "client", configuration.apiServers?.settings.tls)
+  }
+
+  private func addLifetime(of role: String, _ tls: TLSContext?) {
+    guard let path = tls?.settings.credentials?.certificateFile else { return }
+    registry.computedGauge(
+      "kubelet_certificate_manager_\(role)_ttl_seconds",
+      help: "Seconds until the node agent's \(role) certificate expires."
+    ) {
+      do {
+        let expiry = try Certificate(pem: Files.read(path)).notAfter
+        return Double(expiry.milliseconds - Machine.wallTime().milliseconds) / 1000
+      } catch {
+        return .nan
+      }
+    }
+  }
+
+  /// Counts a request to an API server. `status` is nil if there was no response.
+  func countAPIRequest(method: String, status: Int?) {
+    registry.counter(
+      "rest_client_requests_total", help: "Number of requests to API servers.",
+      labels: ["code": status.map { "\($0)" } ?? "<error>", "method": method]
+    ).increment()
+  }
+
+  func count(_ outcome: CallOutcome, of call: ContainerCall) {
+    probes.add(outcome, of: call, in: host.core)
   }
 
   func page() -> String {
@@ -43,7 +80,9 @@ final class AgentMetrics {
     switch command {
     case .keep(let uid, _):
       if arrivals[uid] == nil, !host.core.hasStarted(uid) { arrivals[uid] = Machine.now() }
-    case .forget(let uid): arrivals[uid] = nil
+    case .forget(let uid):
+      arrivals[uid] = nil
+      probes.remove(pod: uid)
     case .order, .startSupervisor, .call: break
     }
   }

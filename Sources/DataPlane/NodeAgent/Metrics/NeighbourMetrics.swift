@@ -3,12 +3,14 @@ import EventLoop
 import HTTP
 import Transport
 
-/// Fetches the metrics of the other components of the agent's host.
+/// Fetches the metrics of the other components on the agent's host.
 ///
-/// On one host of several they serve only the loopback, because they ask for no credentials. A
+/// In a multi-host cluster they listen only on loopback, because they require no credentials. A
 /// monitor on another host reads them through the agent, which does.
 struct NeighbourMetrics {
   private let client: HTTPClient
+  /// In a single-host cluster, the proxy and the DNS server listen on the node's address.
+  private let nodeAddress: String
 
   /// The raw values are the subcommands.
   enum Component: String {
@@ -26,18 +28,32 @@ struct NeighbourMetrics {
     }
   }
 
-  init(loop: EventLoop) {
+  init(nodeAddress: String, loop: EventLoop) {
+    self.nodeAddress = nodeAddress
     client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
   func relay(_ component: Component, to stream: HTTPStreamID, of server: HTTPServer) {
-    let endpoint = Endpoint(host: "127.0.0.1", port: component.port)
-    let neighbour = HTTPClient.Server(endpoint, named: endpoint.host)
-    client.send(.init("GET", "/metrics"), to: neighbour, timeout: .seconds(5)) { outcome in
+    fetch(component, from: ["127.0.0.1", nodeAddress]) { outcome in
       switch outcome {
       case .success(let page): server.respond(page.status, text: page.body.text, on: stream)
       case .failure(let error): server.respond(.serviceUnavailable, text: "\(error)", on: stream)
       }
+    }
+  }
+
+  /// Tries the addresses in order until one accepts the connection.
+  private func fetch(
+    _ component: Component, from addresses: ArraySlice<String>,
+    completion: @escaping (HTTPClient.Outcome) -> Void
+  ) {
+    let server = HTTPClient.Server(
+      Endpoint(host: addresses[addresses.startIndex], port: component.port))
+    client.send(.init("GET", "/metrics"), to: server, timeout: .seconds(5)) { outcome in
+      guard case .failure(.unreachable) = outcome, addresses.count > 1 else {
+        return completion(outcome)
+      }
+      fetch(component, from: addresses.dropFirst(), completion: completion)
     }
   }
 }

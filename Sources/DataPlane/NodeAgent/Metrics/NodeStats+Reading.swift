@@ -1,3 +1,4 @@
+import Base
 import Linux
 import NodeAgentCore
 
@@ -7,13 +8,22 @@ extension NodeStats {
     let home = try CgroupHome.discover()
     let sample = try UsageSample.read(pods.flatMap(\.containers), podsFolder: podsFolder)
     var figures = NodeStats(
-      host: sample.node, processors: Machine.processorCount,
+      at: sample.moment.wall, host: sample.node, processors: Machine.processorCount,
       memoryBytes: (try HostFacts.memory()["MemTotal"] ?? 0) * 1024)
+    figures.bootTime = readBootTime()
+    figures.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/net/dev"))
+      .filter { !$0.name.hasPrefix("veth") }
+    var devices: [String: String] = [:]
     for pod in pods {
       let containers = pod.containers.compactMap { container in
-        sample.containers[container].map { counters in
-          let group = container.group(in: home, podsFolder: podsFolder)
-          return ContainerStats(container, counters: counters, group: group.groupFigures)
+        sample.containers[container].map { counters -> ContainerStats in
+          var group = container.group(in: home, podsFolder: podsFolder).groupFigures
+          for (index, disk) in (group?.disks ?? []).enumerated() {
+            let path = devices[disk.device] ?? devicePath(disk.device)
+            devices[disk.device] = path
+            group?.disks[index].device = path
+          }
+          return ContainerStats(container, counters: counters, group: group)
         }
       }
       guard let pid = containers.first?.container.run.process.pid else { continue }
@@ -25,26 +35,44 @@ extension NodeStats {
     }
     return figures
   }
+
+  private static func readBootTime() -> WallTime? {
+    let line = Files.kernelText("/proc/stat").split(byte: "\n").first { $0.hasPrefix("btime ") }
+    return line.flatMap { UInt32($0.dropFirst(6)) }.map { WallTime(milliseconds: Int64($0) * 1000) }
+  }
+
+  /// Returns the path of the block device `MAJOR:MINOR`, or that number if sysfs has no name.
+  private static func devicePath(_ number: String) -> String {
+    let lines = Files.kernelText("/sys/dev/block/\(number)/uevent").split(byte: "\n")
+    return lines.first { $0.hasPrefix("DEVNAME=") }.map { "/dev/\($0.dropFirst(8))" } ?? number
+  }
 }
 
 extension VolumeStats {
-  /// Asks the file system at the path, which may block. Returns nil if it gives no answer.
+  /// Reads the file system at the path, which may block. Returns nil if that fails.
   static func read(at path: String) -> VolumeStats? {
     guard let space = try? Files.space(path) else { return nil }
-    return VolumeStats(
+    return VolumeStats(space)
+  }
+
+  fileprivate init(_ space: FileSystemSpace) {
+    self.init(
       bytes: (Int64(clamping: space.totalBytes), Int64(clamping: space.availableBytes)),
       inodes: (Int64(clamping: space.totalInodes), Int64(clamping: space.freeInodes)))
   }
 }
 
 extension StatsSummary {
-  /// Walks through the pods' folders, which blocks the thread.
-  static func read(_ pods: [PodName], node: String, podsFolder: String) throws(Errno) -> Self {
-    let space = try Files.space(podsFolder)
+  /// Walks the pods' directories, which blocks the thread.
+  static func read(_ pods: [RunningPod], node: String, podsFolder: String) throws(Errno) -> Self {
     var summary = StatsSummary(
-      node: node, capacityBytes: Int64(clamping: space.totalBytes),
-      availableBytes: Int64(clamping: space.availableBytes))
-    summary.pods = pods.map { ($0, DiskUse(ofPod: PodDirectory("\(podsFolder)/\($0.uid)")).bytes) }
+      node: node, stats: try NodeStats.read(pods, podsFolder: podsFolder),
+      fileSystem: VolumeStats(try Files.space(podsFolder)))
+    for pod in pods {
+      let uid = pod.name.uid
+      summary.diskBytes[uid] = DiskUse(ofPod: PodDirectory("\(podsFolder)/\(uid)")).bytes
+      for path in pod.claimPaths.values { summary.volumes[path] = VolumeStats.read(at: path) }
+    }
     return summary
   }
 }

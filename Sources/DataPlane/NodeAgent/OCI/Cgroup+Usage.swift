@@ -1,4 +1,5 @@
 import Base
+import Linux
 import NodeAgentCore
 
 /// Each reading is nil where the group does not exist, or lacks a controller that counts.
@@ -30,7 +31,26 @@ extension Cgroup {
     // Version 1 tells the lack of a limit by a number near the largest.
     if let limit = values.memoryBytes, limit < 1 << 62 { group.memoryLimitBytes = limit }
     group.outOfMemoryKills = Int64(outOfMemoryKills)
+    group.swapBytes = version == .v1 ? memory("total_swap") : number(in: "memory.swap.current") ?? 0
+    group.pageFaults = memory(named(v1: "total_pgfault", v2: "pgfault"))
+    group.majorPageFaults = memory(named(v1: "total_pgmajfault", v2: "pgmajfault"))
+    group.quotaMicroseconds = number(in: version.quotaFile)
+    group.threads = number(in: "pids.current")
+    group.disks = disks
     return group
+  }
+
+  private var disks: [DiskCounters] {
+    func text(_ file: String) -> String {
+      folders.map { "\($0)/\(file)" }.first(where: Files.exists).map(Files.kernelText) ?? ""
+    }
+    switch version {
+    case .v1:
+      return DiskCounters.all(
+        operations: text("blkio.throttle.io_serviced"),
+        bytes: text("blkio.throttle.io_service_bytes"))
+    case .v2: return DiskCounters.all(inIOStat: text("io.stat"))
+    }
   }
 
   private var cpuTime: Duration? {

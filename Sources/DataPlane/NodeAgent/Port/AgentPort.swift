@@ -9,10 +9,10 @@ import NodeNetworkCore
 import PodHistory
 import Transport
 
-/// The port of a node agent, as a kubelet has it: for API servers only, by mutual TLS.
+/// The node agent's HTTPS port, which serves the kubelet API. `PortAuthorizer` checks each request.
 ///
-///     GET       /healthz
-///     GET       /metrics, /metrics/resource, /metrics/cadvisor, /stats/summary
+///     GET       /healthz, /configz, /pods, /runningpods, /logs/<path>
+///     GET       /metrics, /metrics/resource, /metrics/cadvisor, /metrics/probes, /stats/summary
 ///     GET       /metrics/<another component of the host>
 ///     GET       /gone?<a GoneQuery>
 ///     GET       /usage/<node>
@@ -31,8 +31,11 @@ final class AgentPort {
   private let podsFolder: String
   private let enforcesPolicies: Bool
   private let places: any LogPlaces
-  private lazy var server = HTTPServer(loop: loop, delegate: self, logger: logger)
-  private lazy var neighbours = NeighbourMetrics(loop: loop)
+  private let authorizer: PortAuthorizer
+  private let neighbours: NeighbourMetrics
+  private lazy var server = HTTPServer(
+    loop: loop, delegate: self, logger: logger, limits: .agentPort)
+  private lazy var systemLogs = SystemLogs(server: server)
   private var logs: LogDesk?
   /// It is made for the first probe of the network.
   private var inspectors: WorkerPool?
@@ -41,7 +44,7 @@ final class AgentPort {
 
   init(
     _ configuration: AgentPortConfiguration, agent: AgentConfiguration, places: any LogPlaces,
-    pages: NodeEndpoints, loop: EventLoop, logger: Logger
+    pages: NodeEndpoints, apiServer: APIServerClient, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.places = places
     self.loop = loop
@@ -51,9 +54,12 @@ final class AgentPort {
     podsFolder = agent.podsFolder
     enforcesPolicies = agent.network.enforcesPolicies
     address = configuration.address
+    authorizer = PortAuthorizer(
+      configuration, node: agent.node, apiServer: apiServer, logger: logger)
+    neighbours = NeighbourMetrics(nodeAddress: agent.address, loop: loop)
     logs = try LogDesk(
       server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
-    address = try server.listen(as: configuration)
+    address = try server.listen(as: configuration, logger: logger)
   }
 
   func close() {
@@ -68,21 +74,21 @@ final class AgentPort {
   /// Somebody's record changed: containers may have ended.
   func recordsChanged() { logs?.recordsChanged() }
 
-  private func route(_ request: HTTPRequest, on id: HTTPStreamID) throws(StreamRefusal) {
-    guard configuration.admits(request.peer) else {
-      throw StreamRefusal(.forbidden, "Forbidden\n")
-    }
+  private func route(
+    _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
+  ) throws(StreamRefusal) {
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty
     else { throw StreamRefusal(.methodNotAllowed, "Method Not Allowed\n") }
     guard let query = URLQuery(request.query.array[...]) else {
       throw StreamRefusal(.badRequest, "the query string is not valid percent-encoded UTF-8")
     }
-    let parts = request.path.text.split(byte: "/").map(String.init)
     let purpose: StreamPurpose
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
     case ("usage", 2): return pages.usage.measure { [server] in server.respond(with: $0, on: id) }
-    case ("metrics", _), ("stats", _), ("gone", _): return try answer(page: parts, query, on: id)
+    case ("metrics", _), ("stats", _), ("gone", _), ("pods", _), ("runningpods", _), ("configz", _):
+      return try answer(page: parts, query, on: id)
+    case ("logs", _): return try systemLogs.begin(Array(parts.dropFirst()), query, on: id)
     case ("network", 2): return try answer(NetworkProbe(node: parts[1], query: query), on: id)
     case ("containerLogs", 4):
       logs?.begin(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
@@ -115,6 +121,13 @@ final class AgentPort {
     case ["metrics", "resource"]: pages.containers(as: \.resourcePage, reply)
     case ["metrics", "cadvisor"]: pages.containers(as: \.cadvisorPage, reply)
     case ["stats", "summary"]: pages.summary(reply)
+    case ["metrics", "probes"]: reply(.success(pages.probes))
+    case ["pods"]: pages.pods(reply)
+    case ["runningpods"]: reply(.success(pages.runningPods))
+    case ["configz"]:
+      var settings = configuration.kubeletConfiguration
+      settings["port"] = .number(JSONNumber(Int64(address.port)))
+      reply(.success(NodeEndpoints.Page(json: ["kubeletconfig": .object(settings)])))
     case ["gone"]:
       do {
         pages.gonePods(try GoneQuery(forAgent: query), reply)
@@ -170,14 +183,25 @@ final class AgentPort {
 
 extension AgentPort: AgentPortDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
-    do {
-      try route(request, on: stream)
-    } catch {
-      server.respond(error.status, text: error.text, on: stream)
+    let path = request.path.text.split(byte: "/").map(String.init)
+    authorizer.authorize(request, path: path, on: stream) { [self] refusal in
+      do throws(StreamRefusal) {
+        if let refusal { throw refusal }
+        try route(request, path: path, on: stream)
+      } catch {
+        server.respond(error.status, text: error.text, on: stream)
+      }
     }
   }
 
-  func requestClosed(on stream: HTTPStreamID) { logs?.forget(stream) }
+  func requestClosed(on stream: HTTPStreamID) {
+    authorizer.cancel(stream)
+    logs?.forget(stream)
+    systemLogs.cancel(stream)
+  }
 
-  func requestWritable(on stream: HTTPStreamID) { logs?.pump(stream) }
+  func requestWritable(on stream: HTTPStreamID) {
+    logs?.pump(stream)
+    systemLogs.pump(stream)
+  }
 }

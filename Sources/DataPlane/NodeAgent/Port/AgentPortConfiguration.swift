@@ -1,19 +1,26 @@
 public import Crypto
+public import JSON
 public import Linux
+public import NodeAgentCore
 
-/// The address at which an agent serves logs and streams, and the clients that may ask for them.
+/// The settings of the node agent's HTTPS port, which serves the kubelet API.
 public struct AgentPortConfiguration: Sendable {
-  /// Port 0 takes a free one.
+  /// Port 0 selects a free port.
   public var address: SocketAddress
-  /// A server's side that requires certificates.
+  /// Whether to select a free port if the port of `address` is in use.
+  public var allowsOtherPort = false
+  /// A server context that verifies client certificates.
   public var tls: TLSContext
-  /// The CN of those who may ask.
-  public var clients: Set<String>
+  /// The CNs of the API servers' certificates. Their requests need no SubjectAccessReview.
+  public var apiServerNames: Set<String>
+  public var cacheLifetimes = ReviewCache.Lifetimes()
+  /// The agent's settings as a KubeletConfiguration, for `/configz`.
+  public var kubeletConfiguration = JSONObject()
 
-  public init(address: SocketAddress, tls: TLSContext, clients: Set<String>) {
-    precondition(tls.settings.verification == .required, "the port is for API servers only")
+  public init(address: SocketAddress, tls: TLSContext, apiServerNames: Set<String>) {
+    precondition(tls.settings.verification != .none, "API servers use client certificates")
     self.address = address
     self.tls = tls
-    self.clients = clients
+    self.apiServerNames = apiServerNames
   }
 }

@@ -24,16 +24,33 @@ extension AgentPortDelegate {
 }
 
 extension AgentPortConfiguration {
-  func admits(_ peer: HTTPPeer) -> Bool {
-    (peer.identity?.commonName).map(clients.contains(exactly:)) ?? false
+  func isAPIServer(_ peer: HTTPPeer) -> Bool {
+    (peer.identity?.commonName).map(apiServerNames.contains(exactly:)) ?? false
+  }
+}
+
+extension HTTPServerLimits {
+  /// The agent's endpoints take no request body, and a body is read before authentication.
+  static var agentPort: HTTPServerLimits {
+    var limits = HTTPServerLimits()
+    limits.bodyBytesMax = 4096
+    return limits
   }
 }
 
 extension HTTPServer {
-  func listen(as port: AgentPortConfiguration) throws(Errno) -> SocketAddress {
-    try listen(
-      on: port.address,
-      settings: ChannelSettings(tls: port.tls, workers: try WorkerPool(threads: 1)))
+  func listen(as port: AgentPortConfiguration, logger: Logger) throws(Errno) -> SocketAddress {
+    let settings = ChannelSettings(tls: port.tls, workers: try WorkerPool(threads: 1))
+    do {
+      return try listen(on: port.address, settings: settings)
+    } catch {
+      guard error == .addressInUse, port.allowsOtherPort else { throw error }
+    }
+    let address = try listen(on: SocketAddress(port.address.host, port: 0), settings: settings)
+    logger.warn(
+      "the default port of the kubelet API is in use; using a free port instead",
+      ["default": port.address, "address": address])
+    return address
   }
 
   func respond(_ status: StatusCode, text: String, on id: HTTPStreamID) {

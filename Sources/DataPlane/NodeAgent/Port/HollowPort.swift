@@ -20,16 +20,16 @@ final class HollowPort: AgentPortDelegate {
   init(_ configuration: AgentPortConfiguration, loop: EventLoop, logger: Logger) throws(Errno) {
     self.configuration = configuration
     address = configuration.address
-    let server = HTTPServer(loop: loop, delegate: self, logger: logger)
+    let server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: .agentPort)
     self.server = server
-    address = try server.listen(as: configuration)
+    address = try server.listen(as: configuration, logger: logger)
   }
 
   func close() { server?.close() }
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let parts = request.path.text.split(byte: "/")
-    if !configuration.admits(request.peer) {
+    if !configuration.isAPIServer(request.peer) {
       server?.respond(.forbidden, text: "Forbidden\n", on: stream)
     } else if request.method == "GET", parts.count == 2, parts[0] == "usage" {
       server?.respond(with: usage(String(parts[1])), on: stream)

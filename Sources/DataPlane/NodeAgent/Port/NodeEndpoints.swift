@@ -7,10 +7,10 @@ import NodeAgentCore
 import Objects
 import PodHistory
 
-/// Makes the pages of the agent's port that tell of the whole node. It is used on the loop's
-/// thread only.
+/// The endpoints of the agent's port that describe the whole node. Use it only on the loop's
+/// thread.
 final class NodeEndpoints {
-  struct Page {
+  struct Page: Sendable {
     let contentType: Bytes
     let body: Bytes
   }
@@ -26,6 +26,7 @@ final class NodeEndpoints {
   private let figures: SharedReading<NodeStats>
   private let disks: SharedReading<StatsSummary>
   private let volumes: SharedReading<String>
+  private let podList: SharedReading<Page>
 
   init(
     _ configuration: AgentConfiguration, host: CoreHost<AgentCore>, metrics: AgentMetrics,
@@ -39,6 +40,7 @@ final class NodeEndpoints {
     figures = try SharedReading(loop: loop)
     disks = try SharedReading(loop: loop)
     volumes = try SharedReading(loop: loop)
+    podList = try SharedReading(loop: loop)
     usage = try UsageSampler(podsFolder: podsFolder, loop: loop, logger: logger) {
       host.core.runningContainers
     }
@@ -63,11 +65,21 @@ final class NodeEndpoints {
   }
 
   func summary(_ reply: @escaping Reply) {
-    disks.read { [pods = host.core.runningPods.map(\.name), node, podsFolder] () throws(Errno) in
+    disks.read { [pods = host.core.runningPods, node, podsFolder] () throws(Errno) in
       try StatsSummary.read(pods, node: node, podsFolder: podsFolder)
     } completion: { [usage] result in
       usage.measure { measured in reply(result.map { Page(json: $0.json(with: measured)) }) }
     }
+  }
+
+  var probes: Page { Page(metrics: metrics.probes.page) }
+
+  var runningPods: Page { Page(json: PodListing.json(ofRunning: host.core.runningPods)) }
+
+  func pods(_ reply: @escaping Reply) {
+    podList.read(
+      { [listing = host.core.podListing] () throws(Errno) in Page(json: listing.json) },
+      completion: reply)
   }
 
   func gonePods(_ query: GoneQuery, _ reply: @escaping Reply) {
@@ -80,7 +92,7 @@ extension NodeEndpoints.Page {
     self.init(contentType: "text/plain; version=0.0.4; charset=utf-8", body: Bytes(metrics))
   }
 
-  fileprivate init(json: JSONValue) {
+  init(json: JSONValue) {
     self.init(contentType: "application/json", body: Bytes(json.text()))
   }
 }

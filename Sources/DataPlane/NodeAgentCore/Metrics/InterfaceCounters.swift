@@ -2,7 +2,7 @@ import Base
 
 /// Counts the traffic of one network interface since it was made.
 public struct InterfaceCounters: Equatable, Sendable {
-  let name: String
+  public let name: String
   let received: Direction
   let transmitted: Direction
 

@@ -38,6 +38,12 @@ extension NodeStats {
     }
     Self.addThrottling(of: groups.filter { $0.subject.periods > 0 }, to: &page)
     Self.addMemory(of: groups, to: &page)
+    Self.addLimits(of: groups, to: &page)
+    Self.addDisks(of: labelled, to: &page)
+    page.add(
+      "container_last_seen", "Time of this reading, in seconds since the Unix epoch.",
+      of: workingSets
+    ) { _ -> Int64? in time.milliseconds / 1000 }
     addTraffic("receive", to: &page) { $0.received }
     addTraffic("transmit", to: &page) { $0.transmitted }
     return page.text
@@ -91,6 +97,7 @@ extension NodeStats {
     }
     page.add("container_memory_rss", "Anonymous memory, in bytes.", of: rows) { $0.anonymousBytes }
     page.add("container_memory_cache", "Page cache memory, in bytes.", of: rows) { $0.cacheBytes }
+    page.add("container_memory_swap", "Swap in use, in bytes.", of: rows) { $0.swapBytes }
     page.add(
       "container_spec_memory_limit_bytes", "Memory limit in bytes, or 0 if unlimited.", of: rows
     ) {
@@ -103,12 +110,37 @@ extension NodeStats {
     }
   }
 
+  private static func addLimits(of rows: [Row<CgroupStats>], to page: inout MetricsWriter) {
+    page.add("container_spec_cpu_quota", "CPU limit, in microseconds per period.", of: rows) {
+      $0.quotaMicroseconds
+    }
+    page.add("container_spec_cpu_period", "Period of the CPU limit, in microseconds.", of: rows) {
+      _ -> Int64? in CgroupValues.periodMicroseconds
+    }
+    page.add("container_threads", "Number of threads in the container.", of: rows) { $0.threads }
+  }
+
+  private static func addDisks(
+    of containers: [(ContainerStats, [String: String])], to page: inout MetricsWriter
+  ) {
+    let rows = containers.flatMap { container, labels in
+      (container.group?.disks ?? []).map { Row($0, labels.merging(["device": $0.device]) { $1 }) }
+    }
+    page.add("container_fs_reads_total", "Number of disk reads.", of: rows) { $0.reads }
+    page.add("container_fs_writes_total", "Number of disk writes.", of: rows) { $0.writes }
+    page.add("container_fs_reads_bytes_total", "Bytes read from disk.", of: rows) { $0.readBytes }
+    page.add("container_fs_writes_bytes_total", "Bytes written to disk.", of: rows) {
+      $0.writtenBytes
+    }
+  }
+
   private func addTraffic(
     _ verb: String, to page: inout MetricsWriter,
     _ direction: (InterfaceCounters) -> InterfaceCounters.Direction
   ) {
-    let rows = pods.flatMap { pod in
-      pod.interfaces.map { Row(direction($0), pod.cadvisorLabels(of: $0)) }
+    var rows = interfaces.map { Row(direction($0), ["id": "/", "interface": $0.name]) }
+    for pod in pods {
+      rows += pod.interfaces.map { Row(direction($0), pod.cadvisorLabels(of: $0)) }
     }
     let prefix = "container_network_\(verb)"
     page.add("\(prefix)_bytes_total", "Total bytes transferred.", of: rows) { $0.bytes }
@@ -119,12 +151,6 @@ extension NodeStats {
 }
 
 extension PodStats {
-  fileprivate var total: UsageSample.Counters {
-    UsageSample.Counters(
-      cpuTime: containers.map(\.counters.cpuTime).reduce(.zero, +),
-      workingSetBytes: containers.map(\.counters.workingSetBytes).reduce(0, +))
-  }
-
   fileprivate func labels(adding others: [String: String]) -> [String: String] {
     others.merging(["namespace": pod.name.namespace, "pod": pod.name.name]) { $1 }
   }

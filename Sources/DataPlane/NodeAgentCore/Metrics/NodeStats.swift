@@ -1,11 +1,18 @@
-/// Holds one reading of a node and its running containers, for the kubelet's pages of metrics.
+public import Base
+
+/// One reading of the counters of a node and its running containers.
 public struct NodeStats: Sendable {
+  public var time: WallTime
   public var host: UsageSample.Counters
   public var processors: Int
   public var memoryBytes: Int64
+  public var bootTime: WallTime?
+  /// The host's network interfaces, without those that lead to pods.
+  public var interfaces: [InterfaceCounters] = []
   public var pods: [PodStats] = []
 
-  public init(host: UsageSample.Counters, processors: Int, memoryBytes: Int64) {
+  public init(at time: WallTime, host: UsageSample.Counters, processors: Int, memoryBytes: Int64) {
+    self.time = time
     self.host = host
     self.processors = processors
     self.memoryBytes = memoryBytes
@@ -23,6 +30,12 @@ public struct PodStats: Sendable {
     self.pod = pod
     self.containers = containers
   }
+
+  var total: UsageSample.Counters {
+    UsageSample.Counters(
+      cpuTime: containers.map(\.counters.cpuTime).reduce(.zero, +),
+      workingSetBytes: containers.map(\.counters.workingSetBytes).reduce(0, +))
+  }
 }
 
 /// Holds the figures of one running container.
@@ -39,7 +52,7 @@ public struct ContainerStats: Sendable {
   }
 }
 
-/// Holds what a control group counts beside processor time and the working set.
+/// The counters and limits of a cgroup, other than its total CPU time and working set.
 public struct CgroupStats: Equatable, Sendable {
   /// The path begins at the root of the hierarchy.
   public var path = ""
@@ -53,6 +66,14 @@ public struct CgroupStats: Equatable, Sendable {
   public var cacheBytes: Int64 = 0
   public var memoryLimitBytes: Int64?
   public var outOfMemoryKills: Int64 = 0
+  public var swapBytes: Int64 = 0
+  public var pageFaults: Int64 = 0
+  public var majorPageFaults: Int64 = 0
+  /// The CPU limit, as CPU time for each period of 100 ms.
+  public var quotaMicroseconds: Int64?
+  /// Nil without the `pids` controller.
+  public var threads: Int64?
+  public var disks: [DiskCounters] = []
 
   public init() {}
 }

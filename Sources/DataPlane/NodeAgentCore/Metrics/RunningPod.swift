@@ -1,4 +1,6 @@
-/// Describes a pod in which at least one container runs, with the names that label its metrics.
+import Base
+
+/// A pod in which at least one container runs, with the names that label its metrics.
 public struct RunningPod: Sendable {
   public let name: PodName
   public let containers: [RunningContainer]
@@ -7,6 +9,9 @@ public struct RunningPod: Sendable {
   public let hasOwnNetwork: Bool
   /// The pod's claims have their files at these paths of the host. The keys are their names.
   public let claimPaths: [String: String]
+  /// The name of each volume's claim, by volume name.
+  let claimVolumes: [String: String]
+  let startTime: WallTime?
 }
 
 extension AgentCore {
@@ -18,7 +23,9 @@ extension AgentCore {
       return RunningPod(
         name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
         hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil,
-        claimPaths: pod.setup?.volumes.claimPaths ?? [:])
+        claimPaths: pod.setup?.volumes.claimPaths ?? [:],
+        claimVolumes: pod.setup?.volumes.claimNames ?? [:], startTime: pods[uid]?.orders?.admittedAt
+      )
     }
   }
 

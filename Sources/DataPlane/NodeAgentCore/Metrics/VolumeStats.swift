@@ -1,6 +1,8 @@
 import Base
+import JSON
+import Objects
 
-/// Holds the room on the file system of one claim's volume.
+/// The capacity and free space of a file system.
 public struct VolumeStats: Sendable {
   public typealias Room = (total: Int64, free: Int64)
 
@@ -10,6 +12,19 @@ public struct VolumeStats: Sendable {
   public init(bytes: Room, inodes: Room) {
     self.bytes = bytes
     self.inodes = inodes
+  }
+
+  /// Returns a stats/v1alpha1 FsStats.
+  func json(at time: WallTime) -> JSONObject {
+    var object = JSONObject()
+    object["time"] = .string(time.rfc3339)
+    let numbers: [(String, Int64)] = [
+      ("capacityBytes", bytes.total), ("availableBytes", bytes.free),
+      ("usedBytes", bytes.total - bytes.free), ("inodes", inodes.total),
+      ("inodesFree", inodes.free), ("inodesUsed", inodes.total - inodes.free),
+    ]
+    for (name, number) in numbers { object[name] = .number(number) }
+    return object
   }
 
   /// Writes the series `kubelet_volume_stats_*`, once for each claim that the pods use. `measure`

@@ -15,7 +15,7 @@ public struct CgroupValues: Equatable, Sendable {
   var quotaMicroseconds: Int64?
   public private(set) var memoryBytes: Int64?
 
-  private static let periodMicroseconds: Int64 = 100_000
+  static let periodMicroseconds: Int64 = 100_000
   /// The bounds within which the kernel takes them.
   private static let sharesRange: ClosedRange<Int64> = 2...262_144
   private static let quotaRange: ClosedRange<Int64> = 1000...(1 << 44) - 1

@@ -117,6 +117,7 @@ public struct NodeReport: Hashable, Sendable {
       status["runtimeHandlers"] = .array(names.map { ["name": .string($0)] })
     }
     let hasContainers = isolation.runtime == RuntimeClass.containers.rawValue
+    status["features"] = ["supplementalGroupsPolicy": .bool(hasContainers)]
     if hasContainers || !images.isEmpty {
       status["images"] = .array(
         images.sorted { $0.sizeBytes > $1.sizeBytes }.prefix(Self.imagesMax).map {
@@ -220,6 +221,14 @@ public struct HostFacts: Hashable, Sendable {
   public var boot: String
   /// As `nodeInfo` names it: `process://1`.
   public var runtimeVersion: String
+  /// The ID of the installation, as in machine-id(5); empty if the host has none.
+  public var machineID = ""
+  /// The firmware's ID of the machine; empty if unknown.
+  public var systemUUID = ""
+
+  /// The same version as the API server's `/version`: that of Kubernetes, with Keelson's version
+  /// as build metadata.
+  public static let kubeletVersion = "v1.33.0+keelson-\(ProductVersion.text)"
 
   public init(hostName: String, processors: Int, memoryKibibytes: Int64) {
     self.hostName = hostName
@@ -238,7 +247,8 @@ public struct HostFacts: Hashable, Sendable {
       "kernelVersion": .string(kernel), "osImage": .string(system), "operatingSystem": "linux",
       "architecture": .string(architecture), "bootID": .string(boot),
       "containerRuntimeVersion": .string(runtimeVersion),
-      "kubeletVersion": .string("v\(ProductVersion.text)"),
+      "kubeletVersion": .string(Self.kubeletVersion),
+      "machineID": .string(machineID), "systemUUID": .string(systemUUID),
     ]
   }
 }

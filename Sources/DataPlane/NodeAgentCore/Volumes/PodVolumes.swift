@@ -64,6 +64,9 @@ struct PodVolumes: Equatable, Sendable {
     }
   }
 
+  /// The name of each volume's PersistentVolumeClaim, by volume name.
+  var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
+
   /// Reads a desired value.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")

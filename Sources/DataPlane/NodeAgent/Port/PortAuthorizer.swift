@@ -1,0 +1,114 @@
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import Linux
+import NodeAgentCore
+import Transport
+
+/// Authenticates and authorizes the requests to the agent's port, by sending the reviews of each
+/// `AccessCheck` to an API server. Use it only on the loop's thread.
+final class PortAuthorizer {
+  /// Receives nil if the request is allowed.
+  typealias Completion = (StreamRefusal?) -> Void
+
+  private let node: String
+  private let configuration: AgentPortConfiguration
+  private let apiServer: APIServerClient
+  private let logger: Logger
+  private var cache: ReviewCache
+  private var checks: [HTTPStreamID: (check: AccessCheck, completion: Completion)] = [:]
+  /// The requests that wait for each review in progress, by the review's digest.
+  private var reviews: [Bytes: [HTTPStreamID]] = [:]
+  private var isFailing = false
+
+  private static let reviewsMax = 64
+  private static let requestsPerReviewMax = 64
+
+  init(
+    _ configuration: AgentPortConfiguration, node: String, apiServer: APIServerClient,
+    logger: Logger
+  ) {
+    self.node = node
+    self.configuration = configuration
+    self.apiServer = apiServer
+    self.logger = logger
+    cache = ReviewCache(configuration.cacheLifetimes)
+  }
+
+  /// `path` holds the segments by which the request will be routed. `completion` may run within
+  /// this call, and does not run after `cancel`.
+  func authorize(
+    _ request: HTTPRequest, path: [String], on id: HTTPStreamID, completion: @escaping Completion
+  ) {
+    // An API server has already authorized its own client.
+    if configuration.isAPIServer(request.peer) { return completion(nil) }
+    let permissions = NodePermission.alternatives(isGet: request.method == "GET", path: path)
+    let check =
+      if let identity = request.peer.identity, !identity.commonName.isEmpty {
+        AccessCheck(
+          user: identity.commonName, groups: identity.organizations, node: node,
+          permissions: permissions)
+      } else {
+        AccessCheck(
+          authorization: request.fields["authorization"], node: node, permissions: permissions)
+      }
+    checks[id] = (check, completion)
+    advance(id)
+  }
+
+  func cancel(_ id: HTTPStreamID) { checks[id] = nil }
+
+  private func advance(_ id: HTTPStreamID) {
+    while let step = checks[id]?.check.next {
+      switch step {
+      case .allow: return finish(id, nil)
+      case .refuse(let refusal): return finish(id, refusal)
+      case .review(let review):
+        // The cache must not keep tokens.
+        let key = Digest.hash(review.call.body, .sha256)
+        guard let result = cache.result(for: key, at: Machine.now()) else {
+          return send(review, key: key, for: id)
+        }
+        checks[id]?.check.take(result)
+      }
+    }
+  }
+
+  private func finish(_ id: HTTPStreamID, _ refusal: StreamRefusal?) {
+    checks.removeValue(forKey: id)?.completion(refusal)
+  }
+
+  private func send(_ review: AccessReview, key: Bytes, for id: HTTPStreamID) {
+    let waiting = reviews[key]?.count
+    guard waiting.map({ $0 < Self.requestsPerReviewMax }) ?? (reviews.count < Self.reviewsMax)
+    else {
+      return finish(
+        id, StreamRefusal(.tooManyRequests, "too many requests await authorization; try again\n"))
+    }
+    reviews[key, default: []].append(id)
+    guard waiting == nil else { return }
+    apiServer.review(review) { [weak self] in self?.received($0, key: key) }
+  }
+
+  private func received(_ outcome: Result<AccessReview.Result, HostFailure>, key: Bytes) {
+    let waiting = reviews.removeValue(forKey: key) ?? []
+    switch outcome {
+    case .success(let result):
+      isFailing = false
+      cache.add(result, for: key, at: Machine.now())
+      for id in waiting {
+        checks[id]?.check.take(result)
+        advance(id)
+      }
+    case .failure(let failure):
+      if !isFailing {
+        logger.warn("failed to check the credentials of a request", ["error": failure.message])
+      }
+      isFailing = true
+      // The client may be anonymous, so the details stay in the log.
+      let text = "cannot check the credentials with an API server; see the node agent's log\n"
+      for id in waiting { finish(id, StreamRefusal(.serviceUnavailable, text)) }
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import Base
+
+/// The I/O of one cgroup on one block device.
+public struct DiskCounters: Equatable, Sendable {
+  /// `MAJOR:MINOR` after parsing. The caller may replace it with the device's path.
+  public var device: String
+  var reads: Int64 = 0
+  var writes: Int64 = 0
+  var readBytes: Int64 = 0
+  var writtenBytes: Int64 = 0
+
+  /// Parses `io.stat` of cgroup v2, with lines such as `8:0 rbytes=1 wbytes=2 rios=3 wios=4`.
+  public static func all(inIOStat text: String) -> [DiskCounters] {
+    text.split(byte: "\n").compactMap { line in
+      let words = line.split(byte: " ")
+      func number(_ key: String) -> Int64? {
+        words.first { $0.hasPrefix(key + "=") }.flatMap { Int64($0.dropFirst(key.count + 1)) }
+      }
+      guard let device = words.first, let reads = number("rios") else { return nil }
+      return DiskCounters(
+        device: String(device), reads: reads, writes: number("wios") ?? 0,
+        readBytes: number("rbytes") ?? 0, writtenBytes: number("wbytes") ?? 0)
+    }
+  }
+
+  /// Parses `blkio.throttle.io_serviced` and `blkio.throttle.io_service_bytes` of cgroup v1, with
+  /// lines such as `8:0 Read 1`.
+  public static func all(operations: String, bytes: String) -> [DiskCounters] {
+    var devices: [String: DiskCounters] = [:]
+    func read(_ text: String, _ fields: [Substring: WritableKeyPath<DiskCounters, Int64>]) {
+      for words in text.split(byte: "\n").map({ $0.split(byte: " ") }) where words.count == 3 {
+        guard let field = fields[words[1]], let number = Int64(words[2]) else { continue }
+        let device = String(words[0])
+        devices[device, default: DiskCounters(device: device)][keyPath: field] = number
+      }
+    }
+    read(operations, ["Read": \.reads, "Write": \.writes])
+    read(bytes, ["Read": \.readBytes, "Write": \.writtenBytes])
+    return devices.values.sorted { $0.device < $1.device }
+  }
+}

@@ -1,0 +1,60 @@
+import Base
+
+/// The results of each container's probes, for the kubelet's `/metrics/probes`.
+public struct ProbeCounts: Sendable {
+  private var pods: [String: (name: PodName, counts: [Series: Int])] = [:]
+
+  private struct Series: Hashable {
+    let container: String
+    let type: String
+    let result: String
+  }
+
+  public init() {}
+
+  /// Counts the outcome if the call was a probe of a pod that `core` still has.
+  public mutating func add(_ outcome: CallOutcome, of call: ContainerCall, in core: AgentCore) {
+    let type: String
+    switch call.purpose {
+    case .startup: type = "Startup"
+    case .readiness: type = "Readiness"
+    case .liveness: type = "Liveness"
+    case .look, .postStart, .preStop: return
+    }
+    let result =
+      switch outcome {
+      case .succeeded, .warning: "successful"
+      case .failed: "failed"
+      case .errored, .seen: "unknown"
+      }
+    if pods[call.uid] == nil {
+      guard let name = core.pods[call.uid]?.pod?.apiName else { return }
+      pods[call.uid] = (name, [:])
+    }
+    let series = Series(container: call.spec.name, type: type, result: result)
+    pods[call.uid]?.counts[series, default: 0] += 1
+  }
+
+  public mutating func remove(pod uid: String) { pods[uid] = nil }
+
+  /// The text of `/metrics/probes`.
+  public var page: String {
+    var rows: [MetricsWriter.Row<Int>] = []
+    for (uid, pod) in pods.sorted(by: { $0.key < $1.key }) {
+      let counts = pod.counts.sorted {
+        ($0.key.container, $0.key.type, $0.key.result)
+          < ($1.key.container, $1.key.type, $1.key.result)
+      }
+      for (series, count) in counts {
+        let labels = [
+          "namespace": pod.name.namespace, "pod": pod.name.name, "pod_uid": uid,
+          "container": series.container, "probe_type": series.type, "result": series.result,
+        ]
+        rows.append(MetricsWriter.Row(count, labels))
+      }
+    }
+    var page = MetricsWriter()
+    page.add("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
+    return page.text
+  }
+}

@@ -1,0 +1,26 @@
+/// A verb on a subresource of the agent's Node, such as `get` on `nodes/metrics`.
+public struct NodePermission: Hashable, Sendable {
+  let verb: String
+  let subresource: String
+
+  /// Returns the permissions of which a request needs one. `path` holds the segments by which the
+  /// request is routed. The mapping follows "Kubelet authentication/authorization" in the
+  /// Kubernetes documentation.
+  public static func alternatives(isGet: Bool, path: [String]) -> [NodePermission] {
+    var verb = isGet ? "get" : "create"
+    var subresources = ["proxy"]
+    switch path.first {
+    case "metrics": subresources = ["metrics"]
+    case "stats", "usage": subresources = ["stats"]
+    case "logs": subresources = ["log"]
+    case "pods", "runningpods": subresources = ["pods", "proxy"]
+    case "healthz": subresources = ["healthz", "proxy"]
+    case "configz": subresources = ["configz", "proxy"]
+    // A WebSocket handshake is a GET request, and read access must not allow commands or
+    // connections in pods.
+    case "exec", "attach", "portForward", "network": verb = "create"
+    default: break
+    }
+    return subresources.map { NodePermission(verb: verb, subresource: $0) }
+  }
+}
