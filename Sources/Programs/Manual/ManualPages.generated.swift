@@ -177,9 +177,11 @@ systemctl enable --now keelson
   apply only to a new cluster.
 - **Logs.** `journalctl -u keelson` shows the output of `keelson up`. The logs of the components are in
   `/var/lib/keelson/logs`.
-- **Restarts.** `systemctl restart keelson` restarts all pods, as a reboot does. The cluster supervisor starts and
-  monitors the other components. If the supervisor crashes, systemd restarts it while the components keep running.
-  systemd retries a failed start every 5 seconds, indefinitely.
+- **Restarts.** `systemctl restart keelson` runs `keelson up --restart`, which restarts the components one at a time.
+  Pods keep running, and Services, cluster DNS and the API stay available. If the cluster is unhealthy, the components
+  restart together instead. `systemctl stop keelson` also stops the pods.
+- **Crashes.** The cluster supervisor starts and monitors the other components. If the supervisor crashes, systemd
+  restarts it while the components keep running. systemd retries a failed start every 5 seconds, indefinitely.
 - **Disk space.** A new cluster requires 512 MiB of free space. An existing cluster starts with less space, but prints a
   warning. The file `/var/lib/keelson/run/reserved-space` reserves 4 MiB. If the disk is full, `keelson up` deletes this
   file so that the cluster can start.
@@ -213,8 +215,8 @@ The Tab key completes commands and flags, and also the cluster's namespaces, obj
 
 ## Upgrade
 
-Install or unpack the new version over the old one, then run `keelson upgrade apply`. Running processes use the old
-version until you run this command or they restart. See `keelson help upgrades`.
+Install or unpack the new version over the old one. Running processes use the old version until you run
+`keelson upgrade apply` or `systemctl restart keelson`. Pods keep running in both cases. See `keelson help upgrades`.
 
 ## Uninstall
 
@@ -308,6 +310,7 @@ restarts the affected components without stopping pods.
 | `--load-balancer-pool ADDRESSES`, `--load-balancer-provider PROVIDER` | Addresses for LoadBalancer Services: `keelson help load-balancers` | none |
 | `--ingress NODES` | Nodes that serve Ingresses, as `all` or a label selector: `keelson help ingress` | `off` |
 | `--policy MODE` | Enforce NetworkPolicies: `on` or `off` | `on` |
+| `--firewall-rules MODE` | Add rules for the cluster's traffic to the host's firewall, `on` or `off`: `keelson help firewalls` | `on` |
 | `--proxy-mode MODE` | Service proxy mode: `ipvs`, `nftables`, or `auto` (IPVS if the kernel supports it) | `auto` |
 | `--ipvs-scheduler NAME` | IPVS load-balancing algorithm: `keelson help proxy` | `wrr` |
 | `--apiserver-flag NAME=VALUE` | Flag for every API server, for example for OIDC or audit logging; repeatable: `keelson help apiserver` | none |
@@ -349,6 +352,7 @@ n2    DIR/run/n2.net  eth0       10.243.0.2  10.244.1.0/24
 
 The Service range is 10.96.0.0/16, and the cluster DNS address is 10.96.0.10.
 
+- `keelson up` tests the network with real packets before it reports success (`keelson help firewalls`).
 - Other hosts can reach a NodePort Service at this host's addresses.
 - On every node except the first, a pod that uses `hostPort` or `hostNetwork` listens on the node's address. Other hosts
   cannot reach that address.
@@ -378,9 +382,6 @@ again. Two causes of this failure are common:
 - `--merge-kubeconfig` always writes the context `keelson`, so a second cluster replaces the first one's context.
   `keelson down` does not remove the context.
 - The Service range cannot be changed.
-- Firewall rules such as those of Docker or ufw block the traffic of the additional nodes (`n2`, `n3` and so on). To
-  allow this traffic, run `iptables -I FORWARD -i keelson0 -j ACCEPT`, `iptables -I FORWARD -o keelson0 -j ACCEPT` and
-  `iptables -I INPUT -i keelson0 -j ACCEPT`.
 - After `nft flush ruleset`, Keelson restores its nftables tables within 10 seconds. If the Linux bridge `keelson0` is
   deleted, run `keelson up` to recreate it.
 - On every node except the first, a pod that uses `hostNetwork` cannot reach a DNS resolver on the host's loopback
@@ -423,7 +424,7 @@ with code 1.
 | `storage` | A file on a persistent volume remains after its pod is deleted. Requires containers. |
 | `batch` | An Indexed Job divides a calculation among four pods. |
 
-To see how the control plane recovers when its leaders are killed, run `keelson up --demo`.
+To see a failover, run `keelson up --demo`, which kills the active scheduler and the store's leader.
 
 The demos do not need an image registry. They build an image from this host's busybox binary
 (`apt-get install busybox-static`). If the cluster runs pods directly on the host (`--runtime process`), no image is
@@ -434,7 +435,7 @@ needed.
 Each demo runs in a new namespace with the label `keelson.dev/demo`, so several demos can run at the same time. Demo pods
 use a separate PriorityClass with a very low priority: they never preempt other pods, and other pods can preempt them.
 
-The namespace and the PriorityClass are deleted when the demo finishes, fails or is interrupted with Ctrl-C. If you press
+A demo deletes its namespace and its PriorityClass when it finishes, fails or is interrupted with Ctrl-C. If you press
 Ctrl-C twice or kill the process, clean up with `kubectl delete namespace -l keelson.dev/demo`.
 
 ## Sample applications
@@ -463,14 +464,14 @@ kubectl delete pvc data-database-0        # the data is preserved until you dele
 
 ## Limits
 
-- A demo runs with the administrator credentials from the cluster directory (`--dir`), and ignores `$KUBECONFIG`. It
-  uses only the nodes on this host that are ready, not cordoned and not tainted.
-- A demo prints `kubectl apply -f` commands, but does not create the files that they name. To see the objects, run the
-  demo with `--keep` and use `kubectl get -o yaml`.
+- A demo runs with the administrator credentials from the cluster directory (`--dir`), and ignores `$KUBECONFIG`. The
+  demo uses only the nodes on this host that are ready, not cordoned and not tainted.
+- A demo prints `kubectl apply -f FILE` commands, but does not write the manifest files to disk. To see the objects, run
+  the demo with `--keep` and use `kubectl get -o yaml`.
 - The `bin-packing` demo requires the built-in scheduler profile `most-allocated`. If the cluster directory contains a
-  `scheduler.yaml`, that file replaces the built-in profiles and must define this profile.
-- The image `keelson-demo-busybox:1` remains on the host until you delete it with `keelson image rm`. The demo's pods
-  stay in the list of deleted pods (`keelson gone -A`) for 24 hours.
+  `scheduler.yaml`, you must define `most-allocated` in that file, because the file replaces the built-in profiles.
+- The image `keelson-demo-busybox:1` remains on the host until you delete it with `keelson image rm`. `keelson gone -A`,
+  which lists deleted pods, shows the demo's pods for 24 hours.
 
 """#),
   ManualPage(topic: "differences", aliases: [], chapter: "Getting started", title: "Differences from Kubernetes and etcd", text: #"""
@@ -496,11 +497,10 @@ keelson store version             # show the etcd API version
 | `ReadWriteMany`, block volumes, snapshots as a data source | Not provisioned; persistent volumes are `local` or `hostPath` | `storage` |
 | `nfs`, `csi`, `image` and cloud disk volumes | A pod that uses them does not start | `volumes` |
 | Devices, `resourceClaims`, huge pages | Not supported; extended resources count for scheduling, but containers get no devices | `containers` |
-| Other container runtimes | Containers always run with runc | `pods` |
-| SELinux options, the AppArmor profile `RuntimeDefault` | Rejected, except that hosts without SELinux ignore SELinux options | `containers` |
+| CRI runtimes, gVisor, Kata Containers | Not supported; containers run with runc, crun or a compatible OCI runtime | `runtimes` |
+| SELinux labels | Not set; where SELinux is enforcing, options that would confine a container are rejected | `containers` |
 | Custom and external metrics for autoscaling | The metric types `Pods`, `Object` and `External` fail | `autoscaling` |
 | Scheduler extenders | Not supported | `scheduler` |
-| Image pulls through `HTTPS_PROXY`, credential helpers | Not supported; configure a mirror or credentials in `registries.yaml` | `images` |
 | Long-lived service account token Secrets | Never populated; use `kubectl create token` | `apiserver` |
 | Cluster-wide Pod Security defaults and exemptions | Not supported; label each namespace | `pod-security` |
 | MutatingAdmissionPolicy | Not supported; use a mutating webhook | `admission` |
@@ -583,7 +583,7 @@ keelson store version             # show the etcd API version
 This page defines Keelson's terms and lists their closest equivalents in Kubernetes or etcd. All other terms, such as
 revision, lease, informer and pod sandbox, have their usual Kubernetes or etcd meaning.
 
-To see most of the following processes on a running cluster, run:
+To list the processes of a running cluster, including most of those defined below, run:
 
 ```sh
 keelson status
@@ -881,9 +881,9 @@ To write a sidecar of your own, see `keelson help own-reconcilers`.
 | `keelson store down` | Stops the members and keeps the data; `--purge` also deletes the data |
 
 `keelson store up` accepts `--dir`, `--members`, `--quota-backend-bytes` and `--pid-file`, which work as they do for
-`keelson up`. Both commands use the same directory, ports and log files (`keelson help up`). A background process, the
-cluster supervisor, renews the members' certificates and restarts any member that exits. Revisions older than five
-minutes are compacted automatically.
+`keelson up`. It also uses the same directory, ports and log files as `keelson up` (`keelson help up`). A background
+process, the cluster supervisor, renews the members' certificates and restarts any member that exits. Revisions older
+than five minutes are compacted automatically.
 
 The members listen on 127.0.0.1 and require a client certificate. Only your user account can read the certificates, so
 other users of the host cannot read or write the store. If another user also runs `keelson store up`, that user's store
@@ -895,12 +895,14 @@ directory. The existing data is kept. While the full cluster is running, `keelso
 
 ## How commands find the store
 
-If neither `--endpoints` nor `KEELSON_ENDPOINTS` is set, a command uses the first of these that exists:
+If neither `--endpoints` nor `KEELSON_ENDPOINTS` is set, a `keelson` command that connects to the store uses the first
+of the following stores that exists:
 
-1. The store whose endpoints are in `$KEELSON_DIR/client.json`. `KEELSON_DIR` defaults to `/var/lib/keelson` for root
-   and `~/.keelson` for other users. If that store is stopped, the command fails without trying another store.
-2. Store members that listen without TLS on 127.0.0.1, ports 12379, 22379 and 32379.
-3. A server on 127.0.0.1:2379, such as `keelson store serve` with default flags. This address is skipped if
+1. The store whose endpoints are listed in the file `$KEELSON_DIR/client.json`. `KEELSON_DIR` defaults to
+   `/var/lib/keelson` for root and `~/.keelson` for other users. If that store is stopped, the command fails without
+   trying another store.
+2. A store whose members listen without TLS on ports 12379, 22379 and 32379 of 127.0.0.1.
+3. A store on 127.0.0.1:2379, the default address of `keelson store serve`. Commands do not try this address if
    `KEELSON_DIR` is set. A command that uses this address prints a note to standard error.
 
 ## Run the built-in reconcilers as sidecars
@@ -918,12 +920,12 @@ keelson agent --hollow 2 &                       # two hollow nodes
 
 You can start any number of sidecars. Different reconcilers run independently, and replicas of the same reconciler elect
 a leader (`keelson help reconcilers`). The controller manager and the scheduler automatically use their own client
-certificates from the cluster directory. Each certificate's organization (O) names a role, which lists the keys in the
-store that the process can read and write (`keelson help roles`). If its default metrics port is in use, a sidecar
-chooses a free port and logs it.
+certificates from the cluster directory (the `--dir` of `keelson store up`). Each certificate's organization (O) names a
+role, which lists the keys in the store that the process can read and write (`keelson help roles`). If a sidecar's
+default port for metrics is in use, the sidecar chooses a free port and logs the port number.
 
-Create a Deployment by writing its key. `keelson store put` stores the value unchanged, so you must create the namespace
-and set the object's `uid` yourself. `keelson apply -f` does both for you.
+Create a Deployment by writing its key. `keelson store put` bypasses the API server, so you must set the Deployment's
+`uid` yourself. You must also create the Namespace. `keelson apply -f` does both for you.
 
 ```sh
 keelson store put /registry/namespaces/default '{"metadata": {"name": "default"}}'
@@ -935,9 +937,9 @@ keelson store put /registry/deployments/default/web '{
 keelson store get /registry/ --prefix --keys-only
 ```
 
-After a short delay, the output of `keelson store get` includes the keys of one ReplicaSet and two pods.
-`keelson help keys` shows which reconciler writes each key. When you are done, stop the sidecars with `kill $(jobs -p)`
-and the store with `keelson store down`.
+Shortly after you write the Deployment's key, the output of `keelson store get` includes the keys of one ReplicaSet and
+two pods. `keelson help keys` shows which reconciler writes each key. When you are done, stop the sidecars with
+`kill $(jobs -p)` and the store with `keelson store down`.
 
 ## Compare desired and actual state
 
@@ -948,11 +950,11 @@ keelson store diff /desired/ /actual/  # two prefixes; keys are paired by the pa
 keelson store diff --watch             # keep running, and print each row that changes
 ```
 
-For a node, `keelson store diff` compares what the node should run (the keys under `/nodes/NODE/desired/`) with what the
-node reports (the keys under `/nodes/NODE/actual/`). The command reads all keys at the same revision. It exits with
-status 0 even if there are differences. The default output truncates long values and quotes values that contain control
-characters. `-w json` prints full values. For an Ingress, it prints only a summary, because the value contains TLS
-private keys.
+`keelson store diff NODE` compares what a node should run (the keys under `/nodes/NODE/desired/`) with what the node
+reports (the keys under `/nodes/NODE/actual/`). The command reads all keys at the same revision. It exits with status 0
+even if there are differences. The default output truncates long values and quotes values that contain control
+characters. `-w json` prints full values. The value for an Ingress contains TLS private keys, so even `-w json` prints
+only a summary of that value.
 
 | Value in the DIFFERENCE column | Meaning |
 |---|---|
@@ -981,11 +983,12 @@ sleep 1
 keelson store get /actual/greeting        # the value is HELLO
 ```
 
-For each key under the `--desired` prefix, `keelson reconcile` runs the program that follows `--` and passes the key's value
-on standard input. It writes the program's standard output to the key with the same name under the `--actual` prefix. A
-desired key is a key under `--desired`, and an actual key is a key under `--actual`.
+For each key under the `--desired` prefix, `keelson reconcile` runs the program that follows `--` and passes the key's
+value on standard input. `keelson reconcile` then writes the program's standard output to the key with the same name
+under the `--actual` prefix. A desired key is a key under `--desired`, and an actual key is a key under `--actual`.
 
-`keelson reconcile` connects to the same store as `keelson store get` (`keelson help sidecars`). It also works with etcd.
+`keelson reconcile` finds the store's endpoints in the same way as the `keelson store` commands
+(`keelson help sidecars`). It also works with etcd.
 
 ## Write a reconciler as a script
 
@@ -1001,13 +1004,13 @@ desired key is a key under `--desired`, and an actual key is a key under `--actu
    printf 'hello, %s' "$(cat)"                # read the desired value, print the actual value
    ```
 
-2. Start the reconciler. Each reconciler needs its own output prefix (`--actual`).
+2. Start the reconciler. Choose an output prefix (`--actual`) that no other reconciler uses.
 
    ```sh
    keelson reconcile --desired /greetings/desired/ --actual /greetings/actual/ -- ./greet.sh &
    ```
 
-3. Create a desired key, check the result, and delete the key:
+3. Create a key under the `--desired` prefix, check the reconciler's output, and delete the key:
 
    ```sh
    keelson store put /greetings/desired/first world
@@ -1016,12 +1019,12 @@ desired key is a key under `--desired`, and an actual key is a key under `--actu
    keelson store del /greetings/desired/first      # runs the cleanup, then deletes the actual key
    ```
 
-`keelson store diff` compares the values under two prefixes byte by byte. It reports `values differ` if your program's
-output differs from its input.
+`keelson store diff` compares the values under two prefixes byte by byte. The report `values differ` is therefore
+expected if your program's output differs from its input.
 
-For high availability, start more replicas with the same command on any host. Replicas with the same `--actual` prefix
-elect a leader, and only the leader runs the program. In the source repository, `Fixtures/reconcilers/files.sh` is an
-example that manages files.
+For high availability, start more replicas with the same command on any host. Replicas that write their results under
+the same key prefix (`--actual`) elect a leader, and only the leader runs the program. In the source repository,
+`Fixtures/reconcilers/files.sh` is an example that manages files.
 
 ## Program interface
 
@@ -1035,20 +1038,22 @@ example that manages files.
 | Exit status 0 | Success. For `put`, the actual value is written if it has changed. For `delete`, the actual key is deleted |
 | Any other exit status | Failure. The actual key is unchanged, and the key is retried |
 
-A failed key is retried after 100 ms. The delay doubles after each failure, up to 30 s. A change to the key also triggers a
-retry.
+If the program fails for a key, the reconciler retries that key after 100 ms. The delay doubles after each failure, up to
+30 s. A change to the key's desired value also triggers a retry.
 
 The program inherits the reconciler's environment, including `ETCDCTL_PASSWORD` if it is set. The program is started
 without a shell, in its own process group. A run is complete when the program has exited and its standard output is
-closed. If the program starts a background process, redirect that process's output.
+closed. If the program starts a background process, redirect that process's standard output, or the run does not
+complete while the process is running.
 
-On timeout, shutdown or loss of leadership, the process group receives SIGTERM, followed by SIGKILL at most one second later.
+If a run times out, or the reconciler shuts down or loses leadership, the program's process group receives SIGTERM,
+followed by SIGKILL at most one second later.
 
 ## When the program runs
 
-The program must be idempotent. It runs at least once after a key's last change, and often runs again with the same
-value. In the following table, "`put` runs" means that the program runs with `RECONCILE_EVENT=put`, and likewise for
-`delete`.
+The program that you pass to `keelson reconcile` must be idempotent. It runs at least once after the last change to each
+key under the `--desired` prefix, and often runs again with the same value. In the following table, "`put` runs" means
+that the program runs with `RECONCILE_EVENT=put`, and likewise for `delete`.
 
 | Event | Result |
 |---|---|
@@ -1077,10 +1082,10 @@ denies access, and with status 2 if its arguments are invalid.
 
 ## Monitor a reconciler
 
-The metrics port serves `/healthz`, `/readyz` and `/metrics`. A standby replica reports ready. The leader is ready once
-it has listed the keys under `--desired` and `--actual`. Alert if `keelson_reconcile_failing_keys` or
-`keelson_reconcile_skipped_keys` is above zero. Also alert if the sum of `keelson_reconcile_leader` over all replicas is
-not 1.
+The metrics port serves `/healthz`, `/readyz` and `/metrics`. A replica that is not the leader reports that it is ready.
+The leader is ready once it has listed the keys under the reconciler's `--desired` and `--actual` prefixes. Alert if
+`keelson_reconcile_failing_keys` or `keelson_reconcile_skipped_keys` is above zero. Also alert if the sum of
+`keelson_reconcile_leader` over all replicas is not 1.
 
 ## Give a reconciler its own certificate
 
@@ -1092,18 +1097,19 @@ keelson certs issue greeter --desired /desired/ --actual /actual/
 KEELSON_DIR=./greeter keelson reconcile --desired /desired/ --actual /actual/ -- tr a-z A-Z
 ```
 
-`certs issue` adds the certificate role `reconciler:greeter`, which defines the keys that the certificate can access.
-The role may read the `--desired` prefix. It may read and write the `--actual` prefix, and the prefix under
-`/reconcilers/` where the reconciler keeps its own state (see "Fencing and state"). If you use passwords instead of
-certificates, grant the user the same access to these three prefixes.
+`keelson certs issue greeter` adds the certificate role `reconciler:greeter`, which defines the keys that the
+certificate can access. The role grants read access to the prefix that you pass to that command as `--desired`. It
+grants read and write access to the `--actual` prefix, and to the prefix under `/reconcilers/` where the reconciler
+keeps its own state (see "Fencing and state"). If you use passwords instead of certificates, grant the reconciler's
+store user the same access to these three prefixes.
 
 `keelson certs issue` writes the certificate, its private key, the CA certificate and a `client.json` file to the
-directory `greeter`. Use `--out` to choose another directory. To run the reconciler on another host, copy that directory
-and also pass `--endpoints`.
+directory `greeter`. Use `--out` to choose another directory. To run the reconciler on another host, copy the directory
+to that host, and pass the store's addresses to `keelson reconcile --endpoints`.
 
 The certificate has the same validity period as the cluster's certificates, one year by default. To renew the
-certificate, run the command again. Also rerun it after each step of a CA rotation (`keelson help pki`). To revoke
-access, remove the role (`keelson help roles`).
+certificate, run `keelson certs issue` again with the same arguments. Also rerun the command after each step of a CA
+rotation (`keelson help pki`). To revoke access, remove the certificate role `reconciler:NAME` (`keelson help roles`).
 
 ## Write a reconciler in Swift
 
@@ -1124,8 +1130,8 @@ let package = Package(
   ])
 ```
 
-`KeelsonReconciler` works like `keelson reconcile`, but calls two methods that you write instead of running a program.
-Create `Sources/greeter/Greeter.swift`:
+`KeelsonReconciler` works like `keelson reconcile`, but runs no external program. Instead, it calls your `reconcile` and
+`delete` methods. Create `Sources/greeter/Greeter.swift`:
 
 ```swift
 import KeelsonReconciler
@@ -1144,11 +1150,12 @@ Build and run the reconciler:
 swift run greeter --desired /desired/ --actual /actual/
 ```
 
-If a method throws an error, the run has failed and the key is retried. The method's task is canceled on timeout, shutdown or
-loss of leadership. A unit test can call the two methods directly, without a store.
+If your `reconcile` or `delete` method throws an error, the reconciler tries the same key again later. The method's task
+is canceled on timeout, shutdown or loss of leadership. A unit test can call both methods directly, without a store.
 
-To embed a reconciler in a larger program, call `run(ReconcilerOptions(desired:actual:), on: store)`, and cancel its task to
-stop it. In the source repository, `Fixtures/reconcilers/swift` is a complete package with tests.
+To embed a reconciler in a larger program, call its method `run(ReconcilerOptions(desired:actual:), on: store)`. To stop
+the reconciler, cancel the task that called `run`. In the source repository, `Fixtures/reconcilers/swift` is a complete
+package with tests.
 
 ### The store client library
 
@@ -1173,12 +1180,13 @@ for try await change in store.watch(prefix: "/jobs/", after: revision) { print(c
 
 ## Fencing and state
 
-A replica of a reconciler can write a result only if it is still the leader and the key under `--desired` has not
-changed. This atomic check, called fencing, prevents a former leader from writing, even after a long pause. A leader
-that cannot renew its lease stops all runs of your program before the lease expires.
+When a replica of a reconciler writes a result, the store checks two conditions: the replica is still the leader, and
+the input key (under `--desired`) has not changed since the run started. This atomic check, called fencing, prevents a
+former leader from writing, even after a long pause. A leader that cannot renew its lease stops all runs of your program
+before the lease expires.
 
-A reconciler keeps its own state under `/reconcilers/PREFIX/`, where PREFIX is the percent-encoded value of `--actual`.
-For example, `/reconcilers/%2Factual%2F/` contains these keys:
+A reconciler keeps its own state under `/reconcilers/PREFIX/`, where PREFIX is the percent-encoded value of
+`keelson reconcile --actual`. For example, `/reconcilers/%2Factual%2F/` contains these keys:
 
 | Key | Description |
 |---|---|
@@ -1188,21 +1196,26 @@ For example, `/reconcilers/%2Factual%2F/` contains these keys:
 
 The `--actual` prefixes of different reconcilers must not overlap. At startup, a reconciler looks up the other
 reconcilers under `/reconcilers/`, and exits if it finds an overlap. A reconciler that uses a certificate from
-`keelson certs issue` has no permission for this lookup. Instead, `keelson certs issue` checks for overlaps.
+`keelson certs issue` has no permission for this lookup, and starts without it. Instead, `keelson certs issue` refuses
+to issue a certificate whose `--actual` prefix overlaps that of another reconciler's role.
 
 ## Limits
 
-- The part of a key after the prefix must be 1 to 4,096 bytes of UTF-8 without NUL. Other keys are skipped with a warning.
-- `--actual` must not overlap the prefixes that Keelson uses (`keelson help keys`). Neither `--desired` nor `--actual`
-  may overlap `/reconcilers/`.
-- The leader keeps all keys and values under `--desired` and `--actual` in memory.
-- Your program's output is discarded if the key under `--desired` changes during the run. A key that changes constantly
-  might therefore never get a result.
-- The leadership check (fencing) protects only writes to the store. While the leader's process is paused, its programs
-  keep running, even if another replica has become the leader. If the reconciler is killed with SIGKILL, its programs
-  are also killed, but their child processes are not.
-- If a method of your Swift reconciler ignores task cancellation, the key is not reconciled again until the method
-  returns. Until then, the call counts against `--concurrency`.
+- The part of a key after the `--desired` or `--actual` prefix must be 1 to 4,096 bytes of UTF-8 without NUL. The
+  reconciler skips a key that does not meet this requirement, and logs a warning.
+- A reconciler's output prefix (`--actual`) must not overlap the prefixes that Keelson itself uses
+  (`keelson help keys`). Neither `--desired` nor `--actual` may overlap `/reconcilers/`.
+- The replica that is the leader keeps all keys and values under the reconciler's `--desired` and `--actual` prefixes in
+  memory.
+- Your program's output is discarded if the key under `--desired` changes during the run. If that key changes
+  constantly, the output might never be written under `--actual`.
+- Fencing prevents a former leader from writing to the store, but not from acting outside the store. If the leader's
+  process is paused (for example, by SIGSTOP), the programs that it started keep running, even if another replica has
+  become the leader. If the reconciler is killed with SIGKILL, its programs are also killed, but their child processes
+  are not.
+- If a method of your Swift reconciler ignores task cancellation, the key that it is processing is not reconciled again
+  until the method returns. Until then, the call counts toward the reconciler's limit on concurrent runs
+  (`--concurrency`).
 - Keelson's internal modules have short names, such as `Crypto` and `JSON`. If another dependency has a module with the same
   name, set `moduleAliases` in `Package.swift`.
 
@@ -1243,9 +1256,9 @@ keelson store auth enable
 keelson store get greeting --user root
 ```
 
-On a terminal, `--user NAME` prompts for the password. Otherwise, the command reads the password from the first line of
-standard input. In scripts, use `ETCDCTL_PASSWORD`, because other users of the host can see `--user NAME:PASSWORD` and
-`--password` in the process list.
+On a terminal, `--user NAME` prompts for the password. If standard input is not a terminal, the command reads the
+password from the first line of input. In scripts, use `ETCDCTL_PASSWORD`, because other users of the host can see
+`--user NAME:PASSWORD` and `--password` in the process list.
 
 The client automatically renews an expired authentication token, unless you passed the token with `--auth-jwt-token`. To set
 up users and roles, see `keelson help users`.
@@ -1258,33 +1271,34 @@ keelson store elect primary host-1                   # campaign as "host-1", and
 keelson store elect --listen primary                 # print each leader of the election "primary"
 ```
 
-If you do not specify a program to run, `lock` holds the lock until it receives SIGINT or SIGTERM. With a program,
-`lock` forwards those signals to the program and exits with the program's exit status.
+If you do not specify a program to run, `keelson store lock` holds the lock until you send the command SIGINT or
+SIGTERM. With a program, `lock` forwards those signals to the program and exits with the program's exit status.
 
-If the lease expires or the lock's key is deleted, the command prints `session expired` and exits with status 1. The
-program receives SIGTERM, followed by SIGKILL 2 seconds later. If standard input is not a terminal, the program's child
-processes also receive these signals.
+If the lease expires or the lock's key is deleted, `keelson store lock` exits with status 1 and the message
+`session expired`. The program that the command started receives SIGTERM, followed by SIGKILL 2 seconds later. If
+standard input is not a terminal, the program's child processes also receive these signals.
 
 ### Fencing
 
 A lock is released when its lease expires, so another client may acquire it before the previous holder detects the loss.
-With fencing, writes from the previous holder are rejected. For fencing, `lock` passes the program two environment
-variables:
+With fencing, writes from the previous holder are rejected. For fencing, `keelson store lock` sets two environment
+variables for the program that it runs:
 
 | Variable | Meaning |
 |---|---|
 | `ETCD_LOCK_KEY` | The holder's key, which exists only while the lock is held |
 | `ETCD_LOCK_REV` | A revision that is higher for each new holder |
 
-To protect a write to the store, use a transaction that succeeds only if the lock's key (`ETCD_LOCK_KEY`) still has the
-same create revision. To protect a write to another system, send that create revision as a fencing token. The other
-system can then reject writes with a lower token.
+To protect a write to the store, use a transaction that succeeds only if the lock's key still has the create revision
+that it had when you acquired the lock. The environment variable `ETCD_LOCK_KEY` contains the key's name. To protect a
+write to another system, send the key's create revision as a fencing token. The other system can then reject writes with
+a lower token.
 
 ### The Lock and Election APIs
 
-The store serves etcd's Lock and Election services over gRPC and the JSON gateway. Each client creates the key `NAME/LEASE`,
-where `LEASE` is its lease ID in hexadecimal. The client with the oldest key holds the lock. A user needs `readwrite`
-permission on the prefix `NAME/`.
+The store serves etcd's Lock and Election services over gRPC and the JSON gateway. Each client that requests the lock
+`NAME` creates the key `NAME/LEASE`, where `LEASE` is the client's lease ID in hexadecimal. The client with the oldest
+key holds the lock. A user needs `readwrite` permission on the prefix `NAME/`.
 
 `keelson store`, etcdctl and the `concurrency` package of etcd's Go client all use the same keys, so they can share a lock.
 
@@ -1296,8 +1310,8 @@ permission on the prefix `NAME/`.
 | The lease of a waiting client expires | The client waits until the client ahead of it leaves the queue, then gets the error `mutex: session is expired` or `election: not leader` |
 
 If a candidate's lease expires while it campaigns, the store returns an error, whereas etcd reports success. Lock and
-election errors have gRPC code 2 (Unknown), as in etcd. An unavailable member returns code 14 (Unavailable) instead, so
-that clients retry on another member.
+election errors have gRPC code 2 (Unknown), as in etcd. However, an unavailable store member returns code 14
+(Unavailable), so that clients retry on another member.
 
 ## Mirror keys to another store
 
@@ -1311,12 +1325,14 @@ destination. To replicate those deletions, set `--rev` to a source revision from
 ## Run a load test
 
 `keelson store check perf` measures write throughput and latency for 60 seconds (`--duration`).
-`keelson store check datascale` writes 10,000 or more keys (`--load`) and measures memory use. Each command fails if its
-test prefix already contains keys. It deletes its test keys when it finishes or is interrupted.
+`keelson store check datascale` writes 10,000 keys and measures the store's memory use. To write more keys, set `--load`
+to `m`, `l` or `xl`. Each command fails if its test prefix already contains keys. Both commands delete their test keys
+when they finish or are interrupted.
 
 ## Differences from etcdctl
 
-- `endpoint status` and `endpoint hashkv` print the same columns as etcdctl 3.4. `-w json` includes the newer fields.
+- `endpoint status` and `endpoint hashkv` print the same columns as etcdctl 3.4. `-w json` also includes the fields that
+  later etcd versions added.
 - `endpoint hashkv` prints a warning to standard error if members report different hashes for the same revision.
 - `--hex` has no effect on the `fields` output format.
 - Subcommands cannot be abbreviated.
@@ -1328,8 +1344,9 @@ test prefix already contains keys. It deletes its test keys when it finishes or 
 
 ## Limits
 
-- As in etcd, each request for the lock `NAME` reads all keys under `NAME/`. So does each change of the lock's holder.
-  Do not store other data under that prefix, and keep the number of waiting clients below a few thousand.
+- As in etcd, each request for the lock `NAME` reads all keys under `NAME/`. These keys are also read each time the lock
+  passes to another client. Do not store other data under that prefix, and keep the number of waiting clients below a
+  few thousand.
 
 """#),
   ManualPage(topic: "members", aliases: [], chapter: "Store", title: "Add, replace and remove store members", text: #"""
@@ -1345,8 +1362,8 @@ keelson store member list -w table
 keelson store member add m4 --peer-urls http://10.0.0.4:2380
 ```
 
-The `etcdctl member` commands also work, but they require a member ID. `keelson store member` also accepts a member's
-peer URL or name. You can use the name only after the member has started once.
+The `etcdctl member` commands also work, but they require a member ID. The `keelson store member` commands accept a
+member's ID, peer URL or name. You can use the name only after the member has started once.
 
 The store rejects a membership change that would leave too few reachable members for a quorum. Remove failed members
 before you add new ones.
@@ -1359,15 +1376,16 @@ keelson store member remove m1
 keelson store move-leader m2      # transfer leadership to m2
 ```
 
-`member add` prints the environment variables with which to start the new member, including the equivalent of
-`--initial-cluster-state existing`. The new member becomes a voting member only after it has caught up with the leader, so
-a wrong peer URL cannot cause quorum loss. If you entered a wrong URL, remove the member by its ID.
+`keelson store member add` prints the environment variables that the new member needs, including
+`ETCD_INITIAL_CLUSTER_STATE="existing"`. Unlike in etcd, the new member does not vote until it has caught up with the
+leader, so a wrong peer URL cannot cause quorum loss. If you entered a wrong URL, remove the member by its ID.
 
-A removed member exits with status 0; a leader first transfers leadership. The member's data directory cannot be reused.
+A removed member exits with status 0. If that member is the leader, it first transfers leadership. The member's data
+directory cannot be reused.
 
 With `member add --learner`, the new member does not vote until you run `keelson store member promote NAME`. A learner
 serves only status requests and serializable reads, so do not include it in your clients' endpoints. To allow more than
-one learner, raise `--max-learners`.
+one learner, raise the `--max-learners` flag of `keelson store serve` on every member.
 
 ## Replace a member that lost its disk
 
@@ -1375,10 +1393,11 @@ one learner, raise `--max-learners`.
 keelson store member replace m3
 ```
 
-After you run `member replace`, start the member (here, `m3`) with its usual flags and an empty data directory. The
-member contacts the other members in its `--initial-cluster`, joins under a new ID and copies all data from them.
+After you run `keelson store member replace`, start the member (here, `m3`) with its usual flags and an empty data
+directory. The member contacts the other members in its `--initial-cluster`, joins under a new ID and copies all data
+from them.
 
-If a member's files are damaged but not lost, the store repairs them automatically: `keelson help corruption`.
+If a member's files are damaged but not lost, the store repairs the files automatically (see `keelson help corruption`).
 
 ## Start a member from an old copy of its disk
 
@@ -1387,12 +1406,12 @@ later writes and Raft votes. The other members can detect the loss, because they
 acknowledged. The outdated member then logs a message that contains `refused` and moves its files to a
 `before-rebuild-...` directory. It rejoins under a new ID and copies all data.
 
-An outdated member rejoins automatically, but only if the other members have a quorum. Without a quorum, the outdated
-member exits with status 1 and tries to rejoin at its next start.
+A member that starts from an old copy rejoins automatically, but only if the other members have a quorum. Without a
+quorum, the outdated member exits with status 1 and tries to rejoin at its next start.
 
-The store does not always detect an old copy. Detection requires a running member that communicated with the outdated
-member after the copy was made. A copy that lacks only the last five seconds of writes may not be detected. To return a
-whole cluster to an earlier state, restore a backup.
+The store does not always detect an old copy. At least one running member must have communicated with the copied member
+after the copy was made. Even then, the store might not detect a copy that lacks only the last five seconds of writes.
+To return a whole cluster to an earlier state, restore a backup.
 
 ## Change a member's address
 
@@ -1403,10 +1422,11 @@ whole cluster to an earlier state, restore a backup.
    keelson store member update m2 --peer-urls http://10.0.0.7:2380
    ```
 
-2. Start m2 with its new peer URLs. Also update the `m2` entry in its `--initial-cluster`.
+2. Start the moved member (here, `m2`) with its new peer URLs. Also update the `m2` entry in its `--initial-cluster`.
 
-Leave the other members' flags unchanged: each member reads the cluster ID and the member list from the `peers` file in
-its data directory. To change a member's client URLs, restart it with a new `--advertise-client-urls`.
+When you move a member, you do not need to change the flags of the other members: each member reads the cluster ID and
+the member list from the `peers` file in its data directory. To change a member's client URLs, restart it with a new
+`--advertise-client-urls`.
 
 ## Recover from quorum loss
 
@@ -1420,17 +1440,18 @@ Use this procedure if a majority of members is permanently lost. If no member su
    keelson store endpoint status --cluster
    ```
 
-2. Make sure that the lost members cannot start again. If enough of them restarted to form a quorum, they would run as a
-   second, independent cluster.
+2. Make sure that the lost members cannot start again. Otherwise, they could form a quorum and run as a second,
+   independent cluster.
 3. Stop the surviving member, and start it once with `--force-new-cluster` in addition to its usual flags.
 4. Add new members as described in "Add or remove a member".
 
-The survivor becomes a single-member cluster with all the data in its log. Writes that reached only the other members are
-lost. To force every client to relist, the member adds one billion to the revision and compacts all earlier history.
+With `--force-new-cluster`, the surviving member becomes a single-member cluster that contains all writes in its Raft
+log. Writes that reached only the other members are lost. To force every client to relist, the member adds one billion
+to the revision and compacts all earlier history.
 
-`--force-new-cluster` takes effect only once. To use the flag again, first start the member once without it. You must do
-so even if you have since run `snapshot restore --in-place`. The member rejects the flag if the cluster still has a
-quorum.
+A member ignores `--force-new-cluster` if the flag was also set at its previous start. To use the flag again, first
+start the member once without it. This step is required even after `keelson store snapshot restore --in-place`. A member
+refuses to start with the flag if the cluster still has a quorum.
 
 ## Upgrade members
 
@@ -1438,18 +1459,19 @@ For clusters created with `keelson up` or `keelson init`, use `keelson upgrade` 
 the members one at a time with the new binary.
 
 Each member reports the newest version of the Raft log format that it supports. Features that require a newer format are
-unavailable until all members support that format. Until then, operations such as membership changes and imports from
-etcd fail with `not capable`. After you upgrade all members, use `--force-new-cluster` or restore a backup, the previous
-Keelson release might not be able to open the data directories.
+unavailable until all members support that format. Until then, operations such as membership changes and
+`keelson store import` fail with `not capable`. The previous Keelson release might be unable to open the data
+directories after any of these operations: upgrading all members, using `--force-new-cluster`, or restoring a backup.
 
 ## Limits
 
 - A cluster can have at most 32 members.
-- If a failed member is still on an older Keelson version, membership changes can fail with `not capable`. To
-  remove the failed member, first upgrade all other members.
+- If a member fails before you have upgraded it, membership changes can fail with `not capable`. To remove the failed
+  member, first finish upgrading all other members.
 - A member that was offline knows only the peer URLs in its saved member list. If all other members were replaced in the
   meantime and all their URLs changed, replace the offline member too.
-- `keelson up` ignores membership changes: it always starts the members that it created, at their original addresses.
+- `keelson up` always starts the members that it created, at their original addresses, even if you have since added,
+  removed or moved members.
 
 """#),
   ManualPage(topic: "gateway", aliases: [], chapter: "Store", title: "The JSON gateway", text: #"""
@@ -1472,7 +1494,7 @@ gateway.
 
 ## Paths
 
-All requests use the POST method. `/v3beta/` is an alias of `/v3/`.
+Send every gateway request with the POST method. `/v3beta/` is an alias of `/v3/`.
 
 | Path prefix | Operations |
 |---|---|
@@ -1517,14 +1539,15 @@ next revision.
 
 ## Errors
 
-An error response has the gRPC `code` and a `message`, as in etcd 3.6. The other fields in the examples below are for
-compatibility with etcd 3.4 and 3.5 clients.
+An error response has the gRPC `code` and a `message`, as in etcd 3.6. The fields `error`, `grpc_code` and `http_code`
+are for compatibility with etcd 3.4 and 3.5 clients.
 
 ```json
 {"error": "etcdserver: permission denied", "code": 7, "message": "etcdserver: permission denied"}
 ```
 
-In a stream, an error is the last line. If the stream has already returned a result, the HTTP status is 200.
+If a stream fails, the last line of the response contains the error. If the stream has already returned a result, the
+HTTP status is 200 despite the error.
 
 ```json
 {"error": {"grpc_code": 14, "http_code": 503, "code": 14, "message": "etcdserver: no leader"}}
@@ -1545,18 +1568,18 @@ By default, as with etcd, any web page can send requests to a store that the bro
 | `--cors` | `*` | Origins whose web pages may read responses, such as `https://ui.example.com`. Pages from other origins can still send write requests |
 | `--host-whitelist` | `*` | `Host` headers allowed without TLS, to prevent DNS rebinding; other hosts get status 421 |
 
-`--cors` and `--host-whitelist` are comma-separated lists. Both flags also apply to `/health`, `/version` and `/metrics`
-on the client port, but not to gRPC or the metrics port.
+`--cors` takes a comma-separated list of origins, and `--host-whitelist` takes a comma-separated list of hosts. Both
+flags also apply to `/health`, `/version` and `/metrics` on the client port, but not to gRPC or the metrics port.
 
 ## Differences from etcd
 
-- The client certificate identifies the caller and determines which data the caller can access (`keelson help roles`).
-  In etcd, the gateway does not forward the client certificate.
-- An unknown enum name is an error, as in etcd 3.5. etcd 3.6 ignores it.
+- In Keelson's gateway, the client certificate identifies the caller and determines which data the caller can access
+  (`keelson help roles`). In etcd, the gateway does not forward the client certificate.
+- A request with an unknown name for an enum value fails, as in etcd 3.5. In etcd 3.6, the unknown name is ignored.
 - The gateway processes a request only after it has received the whole body, so a client cannot send more requests on an
   open stream. WebSocket is not supported.
-- If the body of a streaming request contains invalid JSON, the whole request is rejected. etcd processes the objects that
-  precede the error.
+- If the body of a streaming request contains invalid JSON, Keelson rejects the whole request. In contrast, etcd
+  processes the JSON objects that precede the invalid part.
 - The maximum body size is 2 × (`--max-request-bytes` + 512 KiB), which is 4 MiB by default. A larger body gets status 413.
 
 """#),
@@ -1567,8 +1590,10 @@ on the client port, but not to gRPC or the metrics port.
 Kubernetes API servers need to stop only for the final cutover. Every key keeps its revisions and its lease, so the
 resource versions that clients have cached stay valid. The import does not modify etcd's data.
 
-1. Start the new members with empty data directories (`keelson help store`). Do not let any other client write to them yet.
-2. Run the import. For the `--from-*` flags, use the certificates that kube-apiserver uses to connect to etcd:
+1. Start the members of the new Keelson store with empty data directories (`keelson help store`). Do not let any other
+   client write to them yet.
+2. Run `keelson store import`. In its `--from-*` flags, pass the certificates that kube-apiserver uses to connect to
+   etcd:
 
    ```sh
    keelson store import --endpoints https://10.0.1.1:2379,https://10.0.1.2:2379,https://10.0.1.3:2379 \
@@ -1578,43 +1603,48 @@ resource versions that clients have cached stay valid. The import does not modif
    ```
 
    The import copies all keys, verifies the copy against etcd, and then keeps applying etcd's changes to the store.
-3. Stop **all** API servers, and press Enter. After one second without a write to etcd, the import copies the remaining
-   TTL of each lease and exits. If a client is still writing, the import prints the modified key and keeps waiting.
-   The import cannot tell an idle API server from a stopped one, so verify that all have stopped.
+3. Stop **all** API servers, and press Enter in the terminal where the import is running. After one second without a
+   write to etcd, the import copies the remaining TTL of each lease and exits. If a client is still writing, the import
+   prints the modified key and keeps waiting. The import cannot tell an idle API server from a stopped one, so verify
+   that all have stopped.
 4. Start the API servers with the `--etcd-servers` value that the import prints, and with client certificates for the new
    members.
 
-To roll back before step 4, start the API servers with their original configuration.
+Until the API servers start using the new store (step 4), you can return to etcd by starting them with their original
+configuration.
 
-If the import is interrupted after the initial copy, run it again: it verifies the copy and resumes. In a script, first
-stop all clients that write to etcd. Then add `--cut-over`, which skips the wait for Enter.
+If the import is interrupted after the initial copy, run it again: it verifies the copy and resumes. To import without
+pressing Enter, for example in a script, first stop all clients that write to etcd. Then run `keelson store import` with
+`--cut-over`.
 
 ## Users and passwords
 
 If etcd has authentication enabled, add `--from-user NAME` for an etcd user with the role `root`. The import prompts for
-the password, unless you pass `NAME:PASSWORD` or `--from-password`.
+the password, unless you pass `--from-user NAME:PASSWORD` or `--from-password`.
 
 At the cutover (step 3), the import copies users, password hashes, roles and grants. If etcd has authentication enabled,
-the import then enables it in the store. **Until the cutover, the store does not require passwords**, and the import
-prints a warning. To protect the store earlier, create the user `root` in the store, enable authentication, and run the
-import with `--user root`. A user that already exists in the store keeps its password and its roles.
+the import then enables authentication in the store too. **Until the cutover, the store does not require passwords**,
+and the import warns you of this. To require passwords from the start, create the user `root` and enable authentication
+in the store. Then run the import with `--user root`. A user that already exists in the store keeps its password and its
+roles.
 
 etcd exposes password hashes only in snapshots. If etcd has any users or roles, the import therefore downloads a snapshot,
 and needs free space for it in `TMPDIR` (default `/var/tmp`).
 
 ## Limits
 
-- Revisions from before the import are treated as compacted. The import does not copy etcd's alarms or authentication
-  tokens.
+- The store treats revisions from before the import as compacted, so clients cannot read or watch them. The import does
+  not copy etcd's alarms or authentication tokens.
 - The import command holds all keys in memory during the initial copy, because the store must receive them in revision
   order.
-- The import cannot continue if the initial copy was interrupted or another client wrote to the new store. It also fails
-  if etcd compacts revisions before they are copied. The import reports the problem; start again with empty data
-  directories.
+- You cannot resume an import if the initial copy was interrupted or another client wrote to the new store. The import
+  also fails if etcd compacts revisions before they are copied. In each case, the import reports the problem; restart
+  the new members with empty data directories and import again.
 - If the store restricts access by client certificate (`keelson help roles`), the import requires an administrator
   certificate (`O=root`).
 - You cannot import into the store of a `keelson up` cluster, because that store is never empty.
-- Set `--quota-backend-bytes` and `--max-request-bytes` on the new members at least as high as on etcd.
+- On the new store members, set `--quota-backend-bytes` and `--max-request-bytes` to at least the values that the etcd
+  cluster uses.
 
 """#),
   ManualPage(topic: "corruption", aliases: [], chapter: "Store", title: "Detect and repair data corruption", text: #"""
@@ -1637,7 +1667,7 @@ A data directory contains these files:
 
 - The **write-ahead log** (WAL, or log) records recent writes.
 - The **checkpoint** is an on-disk copy of the data. It consists of **segment** files and a **manifest** that lists them.
-- The identity files `member` and `peers` record the member's ID, the cluster's ID and the other members.
+- The identity files `member` and `peers` record the member's ID, the cluster's ID and the list of other members.
 
 ## Automatic checks
 
@@ -1651,18 +1681,18 @@ A data directory contains these files:
 | Comparison of the member's key-value hash with the hashes of the other voting members | After startup, then every 5 minutes |
 
 `--corrupt-check-time` and `--compact-hash-check-time`, with or without the `experimental-` prefix, set the interval
-between hash comparisons. If you set less than 30 s, the background scan of file checksums also runs at that interval.
-Unlike in etcd, 0 selects the default interval: the checks cannot be disabled.
+between hash comparisons. If this interval is less than 30 s, the background scan that verifies file checksums also runs
+at this interval. Unlike in etcd, 0 selects the default interval: the checks cannot be disabled.
 
 With `--feature-gates InitialCorruptCheck=true` or `--experimental-initial-corrupt-check`, a starting member first
-compares its key-value hash with its peers' hashes. It rejects clients until the comparison finishes or times out. Peers
-are skipped if their Keelson version is too old to compare hashes.
+compares its key-value hash with its peers' hashes. The member rejects client requests until the comparison finishes or
+times out. Peers are skipped if their Keelson version is too old to compare hashes.
 
 ## Check a stopped member
 
 `keelson store verify DIR` checks the files in a member's data directory, and replays the write-ahead log (WAL) in
-memory. The command modifies no files. For an encrypted directory, add `--encryption-key-file`. The command finds a
-separate WAL directory automatically; add `--wal-dir` if you have moved it.
+memory. The command modifies no files. For an encrypted directory, add `--encryption-key-file`. If you have moved the
+WAL since the member last ran, add `--wal-dir`.
 
 | Exit code | Meaning |
 |---|---|
@@ -1679,13 +1709,13 @@ separate WAL directory automatically; add `--wal-dir` if you have moved it.
 | A segment is damaged, or a starting member finds a damaged manifest | The file is copied from a peer; the member keeps its ID | One peer with intact data |
 | A starting member finds a damaged log, or a member's hash differs from the hash of the majority | The member rejoins under a new ID; its old files are moved to `before-rebuild-...` | A quorum of the other members |
 
-If a repair must copy a file from a peer, the member waits until a peer is available. If a repair requires a quorum, the
-member waits up to 10 s, then exits with status 1 and retries at its next start. A member also exits with status 1 if
-its data directory is deleted.
+A member that must replace a damaged file with a peer's copy waits until a peer is available. A member that must rejoin
+under a new ID waits up to 10 s for a quorum of the other members. Without a quorum, it exits with status 1 and retries
+at its next start. A member also exits with status 1 if its data directory is deleted.
 
-During a repair from peers, `alarm list` and `endpoint status` show a CORRUPT alarm for the damaged member. This alarm
-clears automatically and does not block writes. The other members increment the metric `keelson_peer_corruptions_total`.
-Check the damaged member's disk for hardware faults.
+During a repair from peers, `keelson store alarm list` and `keelson store endpoint status` show a CORRUPT alarm for the
+damaged member. This alarm clears automatically and does not block writes. The other members increment the metric
+`keelson_peer_corruptions_total`. Check the damaged member's disk for hardware faults.
 
 If the members' key-value hashes differ and no hash has a majority, the cluster raises a CORRUPT alarm and rejects
 writes, as etcd does. Compare the members' data, replace the members whose data is wrong (`keelson help members`), and
@@ -1693,38 +1723,42 @@ run `keelson store alarm disarm`.
 
 ## Recover a single-member store
 
-A single-member store has no peer from which to copy intact data. The member prints the name of the damaged file and
-exits with status 1. Restore a backup: `keelson help backups`.
+A single-member store has no peer from which to copy intact data. If the member cannot repair a damaged file by itself,
+it prints the file's name and exits with status 1. Restore a backup: `keelson help backups`.
 
-If only the log is damaged, you can instead keep the writes that precede the damage. Start the member once with the flag
-shown in its error message, for example:
+If only the write-ahead log is damaged, you can keep the writes that precede the damage instead of restoring a backup.
+Start the member once with the flag shown in its error message, for example:
 
 ```sh
 keelson store serve --data-dir /srv/m1 --discard-log-from=wal/0000000000000001.wal:2560
 ```
 
-All writes after the log position given in `--discard-log-from` are lost. The member moves the damaged log to a
-directory named `before-discard-TIMESTAMP`. The store's revision increases by one billion, which forces clients to
-relist. If the cluster had other members and all of them are lost, also add `--force-new-cluster`.
+When you start a member with `--discard-log-from`, all writes after the given log position are lost. The member moves
+the damaged log to a directory named `before-discard-TIMESTAMP`. It also increases the store's revision by one billion,
+which forces clients to relist. If the cluster had other members and all of them are lost, add `--force-new-cluster` to
+the same command.
 
 ## Limits
 
-- After a power failure, a member can mistake damage in its last batch of log entries for an incomplete write, and
-  discard that batch. This can happen if power fails within about 30 s of the write. Until then, the new length of the
-  log might not be saved to disk (in the `log-end` file).
+- If the last batch of log entries is damaged after a power failure, the member might discard the batch as an incomplete
+  write. This can happen if power fails within about 30 s of the write. The member tells damage from an incomplete write
+  by the log length recorded in the `log-end` file, and that record can take about 30 s to reach the disk.
 - If the format version or encryption key name in a file header is damaged, startup fails and reports the version or key
-  as unknown. Startup also fails if the `member` file is missing. In both cases, replace the member or restore a backup.
+  as unknown. Startup also fails if the `member` file is missing. After any of these failures, replace the member or
+  restore a backup.
 - With `--wal-dir`, the data directory and the WAL directory each contain a `wal-id` file, which the background scan
-  does not check. If either file is missing, the member does not start. Copy the file from the other directory.
-- The background scan reads through the page cache, so it detects a bad disk sector only after the cached page has been
-  evicted.
+  does not check. If either file is missing, the member does not start. To fix this, copy `wal-id` from the directory
+  that still has it.
+- The background scan that verifies file checksums reads through the kernel's page cache. It therefore detects a bad
+  disk sector only after the cached page has been evicted.
 
 """#),
   ManualPage(topic: "keys", aliases: [], chapter: "Store", title: "Key layout", text: #"""
 # Key layout
 
-Keelson stores both the desired state and the observed state of the cluster as keys. Each component watches some keys and
-writes others. Use this page to look up a key while you debug a cluster or write a reconciler.
+Keelson stores both the desired state and the observed state of the cluster as keys in the store, its equivalent of
+etcd. Each component watches some keys and writes others. Use this page to look up a key while you debug a cluster or
+write a reconciler.
 
 ```sh
 keelson store get /registry/deployments/ --prefix --keys-only   # list the keys of all Deployments
@@ -1760,9 +1794,10 @@ a lease and is deleted when that lease expires.
 | `/nodes/<node>/actual/balancer` | Leased: the node's networks and the load balancer addresses that it announces | Node proxy | `load-balancer` |
 | `/nodes/<node>/heartbeat` | Leased and empty: the key exists while the node agent is running | Node agent | `node-lifecycle` |
 
-Each node reports its status in the keys under `/nodes/<node>/actual/`. The controller manager can delete these keys,
-but cannot create or update them. The controller manager also cannot create or update `/nodes/<node>/heartbeat`. Store
-members that run an earlier Keelson release do not enforce these restrictions.
+Each node reports its status in the keys under `/nodes/<node>/actual/`. The store (Keelson's equivalent of etcd) allows
+the controller manager to delete these keys, but not to write them. The controller manager also cannot write
+`/nodes/<node>/heartbeat`. A member of the store that runs an earlier Keelson release does not enforce these
+restrictions.
 
 ## Networking
 
@@ -1777,12 +1812,12 @@ members that run an earlier Keelson release do not enforce these restrictions.
 | `/allocations/balancer/<uid>` | The last cloud provider call for a Service's load balancer, and its result | `load-balancer` | `load-balancer` |
 
 The `network` reconciler (controller) stores Services, endpoints and node addresses in a compact binary format, because
-every node reads them all. These values contain only information that `kubectl get services,endpointslices,nodes` also
-shows. The reconciler rewrites deleted or damaged values.
+every node reads them all. To read the same information, run `kubectl get services,endpointslices,nodes`. The reconciler
+rewrites deleted or damaged values.
 
 On a terminal or with `--pretty`, `keelson store get` and `keelson store watch` print the binary values under
-`/network/` as JSON. Other values that contain control characters are quoted. If the output is a pipe, both commands
-write the stored bytes unchanged.
+`/network/` as JSON. Values under other prefixes are quoted if they contain control characters. If the output is a pipe,
+both commands write the stored bytes unchanged.
 
 ## Cluster management
 
@@ -1888,6 +1923,7 @@ changes, when a pod runs for 30 minutes, or when you delete the failed pod.
 | `apply` | Apply, list and delete objects without kubectl or an API server |
 | `pods` | Pod lifecycle, waiting reasons, readiness, and pods that run without containers |
 | `containers` | Security contexts, resource requests and limits, and probes |
+| `runtimes` | Run containers with runc, crun or another OCI runtime |
 | `exec` | Run commands in containers, copy files, forward ports and debug pods |
 | `images` | Pull, build and load images; registry mirrors and credentials |
 | `volumes` | Volume types, ConfigMaps, Secrets and service account tokens |
@@ -1916,24 +1952,25 @@ These commands access the store (Keelson's equivalent of etcd) directly, using t
 rules. They need a running API server only if an admission webhook must check the write (`keelson help admission`).
 
 By default, `apply`, `get` and `delete` connect to the cluster on this host, or to the cluster whose directory is set in
-`$KEELSON_DIR`. They ignore kubeconfig files. If `$KUBECONFIG` names any kubeconfig other than this cluster's, they warn
-that it is ignored. To connect to the store of another cluster, pass `--endpoints`, `--cacert`, `--cert` and `--key`.
+`$KEELSON_DIR`. They ignore kubeconfig files. The commands print a warning if `$KUBECONFIG` names a file that differs
+from `kubeconfig` in the cluster directory. To connect to the store of another cluster, pass `--endpoints`, `--cacert`,
+`--cert` and `--key`.
 
 ## Apply manifests
 
-`apply` validates all of its input before it writes anything. An error names the file, line and field:
+`keelson apply` validates all of its input before it writes anything. An error names the file, line and field:
 
 ```
 web.yaml:6:3: Deployment.apps "web" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0
 ```
 
-- `-f` accepts files, directories (recursively with `-R`), comma-separated lists, URLs, and `-` for standard input.
-  `-k DIR` builds a kustomization, and requires kubectl or kustomize.
+- `keelson apply -f` accepts files, directories (recursively with `-R`), comma-separated lists, URLs, and `-` for
+  standard input. `-k DIR` builds a kustomization, and requires kubectl or kustomize.
 - Objects that other objects depend on are applied first: namespaces, CustomResourceDefinitions, classes (such as
   StorageClasses), service accounts, ConfigMaps and Secrets.
 - Changes are merged as in kubectl's client-side apply, so fields that other clients set are preserved.
-- Custom resources can be applied together with their definitions. Use kubectl for a custom resource that needs a
-  conversion webhook.
+- Custom resources can be applied together with their definitions. If a custom resource needs a conversion webhook,
+  apply it with kubectl instead of `keelson apply`.
 - If the input contains an unknown kind, nothing is applied. Use `--skip-unknown-kinds` to apply the other objects.
 - `--server-side`, `--force-conflicts` and `--field-manager` work as in kubectl. A manifest larger than 256 KiB requires
   `--server-side`, because client-side apply stores a copy of the manifest in an annotation.
@@ -1941,7 +1978,7 @@ web.yaml:6:3: Deployment.apps "web" is invalid: spec.replicas: Invalid value: -1
 
 ## Wait until objects are ready
 
-With `--wait`, `apply` prints the progress of each object, and exits with status 0 when all objects are ready.
+`keelson apply --wait` prints the progress of each object, and exits with status 0 when all objects are ready.
 
 | Kind | Ready when |
 |---|---|
@@ -1953,19 +1990,17 @@ With `--wait`, `apply` prints the progress of each object, and exits with status
 | CustomResourceDefinition, APIService, Rollout (`keelson help canaries`) | Its status is `Established`, `Available` or `Healthy`, respectively |
 | Any other kind | Its `Ready` condition is true. An object without a `Ready` condition counts as ready. |
 
-The command exits with status 1 as soon as:
+`keelson apply --wait` exits with status 1 when `--timeout` expires (default 5 minutes), or as soon as an applied object
+fails or is deleted. For example, a pod or Job can fail. A Deployment fails if it exceeds its progress deadline or is
+rolled back.
 
-- `--timeout` expires (default 5 minutes).
-- A pod or Job fails.
-- A Deployment exceeds its progress deadline or is rolled back.
-- One of the applied objects is deleted.
-
-If the wait fails, `apply` explains why the object is not ready, as `keelson why` does. It does not undo the changes.
+If `keelson apply --wait` fails, it explains why an object is not ready, as `keelson why` does. It does not undo the
+changes.
 
 ## Limits
 
-`apply` does not support `--dry-run` or `--prune`, and downloads URLs without an HTTP proxy. `get` does not support
-`-o jsonpath` or `--show-labels`. Use kubectl for these features.
+`keelson apply` does not support `--dry-run`, `--prune`, or downloading manifests through an HTTP proxy. `keelson get`
+does not support `-o jsonpath` or `--show-labels`. Use kubectl for these features.
 
 """#),
   ManualPage(topic: "pods", aliases: [], chapter: "Workloads", title: "Pod lifecycle", text: #"""
@@ -2100,8 +2135,7 @@ and Secrets. They differ from container pods as follows:
 
 ## Limits
 
-- A pod is rejected if it has `resourceClaims`, or if its RuntimeClass has a handler other than `runc` or `process`. The
-  error identifies the field or handler.
+- A pod is rejected if it has `resourceClaims`.
 - A pod that mounts a service account token, as most pods do, can start only while an API server is available.
 
 """#),
@@ -2147,9 +2181,9 @@ only with `shareProcessNamespace`. If a container uses an unsupported field, it 
 | `allowPrivilegeEscalation: false` | Sets `no_new_privs`. | |
 | `readOnlyRootFilesystem` | Only `/dev` and volumes, including those that the image declares, are writable. | |
 | `procMount: Unmasked` | Exposes all of `/proc`. | Parts of `/proc` are hidden or read-only |
-| `appArmorProfile`, or the deprecated annotation | `Localhost` selects a profile that is loaded on the host, and is rejected on a host without AppArmor. `RuntimeDefault` is always rejected. | Unconfined |
+| `appArmorProfile`, or the deprecated annotation | `Localhost` selects a profile that is loaded on the host. `RuntimeDefault` is described below. Both are rejected on a host without AppArmor. | `RuntimeDefault` if the host has AppArmor |
 | `seccompProfile` | `Localhost` selects a file under `seccomp/` in the node directory (`/var/lib/keelson/nodes/NAME` by default). `RuntimeDefault` is described below. | Unconfined |
-| `seLinuxOptions` | Ignored on a host without SELinux, and rejected on a host with SELinux. | |
+| `seLinuxOptions` | Has no effect unless SELinux is in enforcing mode. In that mode it is rejected, unless the type is `spc_t` or `unconfined_t`. | |
 | `spec.hostUsers: false` | Runs the pod in a user namespace, so root in the pod is not root on the host. Requires Linux 5.19. | The host's users |
 
 The pod annotation `keelson.dev/image-user: NAME[:GROUP]` overrides the `USER` of the pod's images. Unlike `runAsUser`,
@@ -2165,10 +2199,21 @@ The profile allows only the host's native architecture, so 32-bit programs are k
 The built-in `Localhost` profile `keelson.dev/builds` is like `RuntimeDefault`, but allows creating Linux namespaces and
 mounts. It requires `hostUsers: false` and the `SETUID` capability.
 
+### The default AppArmor profile
+
+On a host with AppArmor, the node agent loads the profile `keelson-default` when it starts. This requires
+`apparmor_parser`, from the Debian package `apparmor`. If the profile cannot be loaded, the node agent logs a warning,
+rejects `RuntimeDefault`, and runs containers that specify no profile unconfined.
+
+The profile denies mounts, changes to host-wide settings in `/proc` and `/sys`, and signals or `ptrace` to processes that
+have another profile. A container that mounts file systems must be privileged or set `appArmorProfile.type` to
+`Unconfined`. Containers with the seccomp profile `keelson.dev/builds` are unconfined by default.
+
 ## Resource requests and limits
 
-The cgroup of a container is `/keelson/pod-UID-*/container-NAME`. The pod's cgroup gets the highest total request of any
-containers that run at the same time, plus the pod's `overhead`. Its limits are calculated in the same way.
+The cgroup of a container is `/keelson/pod-UID-*/container-NAME-ID`. The pod's cgroup gets the highest total request of
+any containers that run at the same time, plus the pod's `overhead`. Its limits are calculated in the same way. The node
+also limits the number of processes in each pod (`keelson help nodes`).
 
 | Field | cgroup v1 and hybrid | cgroup v2 |
 |---|---|---|
@@ -2187,20 +2232,21 @@ the `PodResizeInProgress` condition reports the error.
 
 HTTP, TCP and gRPC probes are sent from the node. An exec probe runs with the same isolation as its container, and is
 killed when its timeout expires. While a pod is terminating, only its readiness probes run.
+An HTTP probe that is redirected to another host succeeds, and the node records a `ProbeWarning` event.
 
 Exec probes are normally started without runc, by `keelson probe-runner` (a child process of the node agent). Lifecycle
 hooks use the slower `runc exec`. Exec probes also use `runc exec` if the container has any of the following:
 
-- An AppArmor profile
+- A runtime other than runc or crun (`keelson help runtimes`)
 - The `SYS_ADMIN`, `SYS_PTRACE`, `PERFMON` or `CHECKPOINT_RESTORE` capability
-- A seccomp profile, if the kernel does not let the node agent read the container's seccomp filter
+- A seccomp profile, if the runtime is crun or the kernel does not let the node agent read the container's seccomp filter
 
 A lifecycle hook might run twice. An HTTP hook succeeds with any status code. If a hook leaves a background process
 running, the output of that process is discarded.
 
 ## Limits
 
-- Containers require root, runc, and Linux 5.12 or later. The node agent's `--dir` must not be on overlayfs. If you run
+- Containers require root, runc or crun, and Linux 5.12 or later. The node agent's `--dir` must not be on overlayfs. If you run
   Keelson inside a container on a cgroup v2 host, that container's root cgroup must contain no processes.
 - An HTTP probe must receive the entire response, up to 16 MiB, within its timeout.
 - After `$(VAR)` references are expanded, each environment variable or argument must be smaller than 128 KiB. All
@@ -2214,7 +2260,54 @@ running, the output of that process is discarded.
 - Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container.
 - `resources.claims` and huge pages are rejected. Extended resources count toward node capacity, but no devices are
   attached.
-- The number of processes in a pod is not limited.
+
+"""#),
+  ManualPage(topic: "runtimes", aliases: [], chapter: "Workloads", title: "Container runtimes and RuntimeClasses", text: #"""
+# Container runtimes and RuntimeClasses
+
+Containers run with runc by default. To use another OCI runtime for a pod, install the runtime on the node and create a
+RuntimeClass for it. This example uses crun, which does not support hosts with hybrid cgroups:
+
+```sh
+apt-get install -y crun
+kubectl apply -f - <<EOF
+apiVersion: node.k8s.io/v1
+kind: RuntimeClass
+metadata: {name: crun}
+handler: crun
+EOF
+kubectl run web --image=nginx --overrides='{"spec":{"runtimeClassName":"crun"}}'
+```
+
+## Runtime handlers
+
+Once a minute, the node agent (Keelson's kubelet) looks for these programs in its `PATH` and in
+`/usr/local/nvidia/toolkit`. The Node lists the handlers that it found in `status.runtimeHandlers`.
+
+| Handler | Program |
+|---|---|
+| `runc`, `crun` | `runc`, `crun` |
+| `nvidia` | `nvidia-container-runtime` |
+| `nvidia-cdi` | `nvidia-container-runtime.cdi` |
+| `nvidia-experimental` | `nvidia-container-runtime-experimental` |
+
+The handler `process` runs a pod without containers (`keelson help pods`). Two node agent flags configure the other
+handlers. Set them with `--agent-flag NAME=VALUE`.
+
+| Flag | Description |
+|---|---|
+| `--runtime-handler NAME=PATH` | Adds a handler, or changes the program of one. Can be repeated. |
+| `--default-runtime NAME` | The handler for pods without a RuntimeClass. The default is runc, or crun if runc is not installed. |
+
+If a node does not have a pod's handler, the containers wait with the reason `CreateContainerConfigError`, and the message
+lists the node's handlers. To keep such pods off the node, set `scheduling.nodeSelector` in the RuntimeClass.
+
+## Limits
+
+- A runtime must accept runc's command line, and run the container as a process of the host kernel. containerd shims,
+  gVisor and Kata Containers are not supported.
+- Only runc and crun are tested.
+- Container IDs start with `runc://`, regardless of the runtime.
 
 """#),
   ManualPage(topic: "exec", aliases: ["logs", "streams"], chapter: "Workloads", title: "Logs, exec and port forwarding", text: #"""
@@ -2233,9 +2326,9 @@ keelson exec -it deploy/web -- sh
 preferably a ready one. If no pod has the given name, they look for a Deployment, StatefulSet, DaemonSet or Job with
 that name. Use `-c` to select a container and `-n` to select a namespace.
 
-Both commands use the first available kubeconfig, in this order: `--kubeconfig`, `$KUBECONFIG`, the admin kubeconfig of
-this host's cluster, `~/.kube/config`. `keelson exec` exits with the exit code of the command, or with 1 if the
-connection is lost. For the logs of a deleted pod, see `keelson help gone`.
+`keelson logs` and `keelson exec` use the first available kubeconfig, in this order: `--kubeconfig`, `$KUBECONFIG`, the
+admin kubeconfig of this host's cluster, `~/.kube/config`. `keelson exec` exits with the exit code of the command, or
+with 1 if the connection is lost. For the logs of a deleted pod, see `keelson help gone`.
 
 ## Attach, copy, forward ports and debug
 
@@ -2249,12 +2342,13 @@ kubectl run -it --rm once --image=busybox              # a temporary pod
 kubectl debug -it web --image=busybox --target=web     # add a container with debugging tools
 ```
 
-The API server authorizes the request and forwards the stream to the HTTPS port (`--port`) of the pod's node agent. Only
-API servers can use that port. If the client or container reads slowly, the sender waits, so no data is dropped.
+The API server authorizes each exec, attach or port-forward request and forwards the stream to the HTTPS port of the
+pod's node agent (`keelson agent --port`). Only API servers can use that port. If the client or container reads slowly,
+the sender waits, so no data is dropped.
 
-- **Permissions.** You need the verb `create` on `pods/exec`, `pods/attach` or `pods/portforward`. A WebSocket client
-  also needs `get`. The `edit` and `admin` roles include these permissions. `kubectl debug` also needs `patch` on
-  `pods/ephemeralcontainers`, which those roles do not include.
+- **Permissions.** To exec, attach or forward ports, you need the verb `create` on `pods/exec`, `pods/attach` or
+  `pods/portforward`. A WebSocket client also needs `get`. The `edit` and `admin` roles include these permissions.
+  `kubectl debug` also needs `patch` on `pods/ephemeralcontainers`, which those roles do not include.
 - **Forwarded ports** are on the pod's loopback interface: Keelson tries 127.0.0.1, then ::1. If the pod uses
   `hostNetwork` or runs directly on the host (RuntimeClass `process`), Keelson uses the host's loopback interface. At
   least one container of the pod must be running.
@@ -2274,32 +2368,34 @@ The `proxy` subresource of a pod or Service forwards GET, HEAD, OPTIONS, POST, P
 kubectl get --raw /api/v1/namespaces/default/services/web:80/proxy/
 ```
 
-While `kubectl proxy` is running, a browser can open the same path at `http://127.0.0.1:8001`.
+While `kubectl proxy` is running, a browser can open the path of a `proxy` subresource at `http://127.0.0.1:8001`.
 
-- Write the target as `NAME`, `NAME:PORT` or `https:NAME:PORT`. For a pod, the port is a number, and defaults to the
-  first declared port. For a Service, the port is a name or a number, and defaults to the unnamed port. The request goes
-  to a random ready pod of the Service.
-- You need permission on `pods/proxy` or `services/proxy`, with the verb that corresponds to the HTTP method.
-- The client's credentials are not forwarded to the pod. The pod's certificate is not verified, because no known CA
-  signed it.
-- Redirects, and links in HTML pages of up to 4 MiB, are rewritten to use the proxy.
+- In the URL path, write the pod or Service as `NAME`, `NAME:PORT` or `https:NAME:PORT`. For a pod, the port is a
+  number, and defaults to the first declared port. For a Service, the port is a name or a number, and defaults to the
+  unnamed port. The request goes to a random ready pod of the Service.
+- To send a request, you need permission on `pods/proxy` or `services/proxy`, with the verb that corresponds to the HTTP
+  method.
+- The API server does not forward the client's credentials to the pod. Over HTTPS, it does not verify the pod's
+  certificate, because no known CA signed that certificate.
+- The API server rewrites redirects to use the `proxy` subresource. It also rewrites links in HTML pages of up to 4 MiB.
 - The API server connects directly to the pod's IPv4 address, so the API server's host needs a route to the pod.
   `keelson up` creates that route. The API server refuses to connect to a loopback or link-local pod IP. A request body
   can be at most 3 MiB.
-- The `proxy` subresource of a node serves only the node's metrics (`keelson help top`).
+- The `proxy` subresource of a node serves only read-only endpoints (`keelson help kubelet-api`).
 - The `proxy` subresource of a Service forwards only to pods. To forward a Service's requests to a program on a host
-  instead, create the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`. Use the Service's port name as the
-  key and `ADDRESS:PORT` as the value. `ADDRESS` can be a loopback address.
+  instead, create the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`. In the ConfigMap, use the name of the
+  Service port as the key and `ADDRESS:PORT` as the value. `ADDRESS` can be a loopback address.
 
 ## Limits
 
-- A session closes when its API server or node agent stops, or after four hours without traffic. The container keeps
-  running. If the connection to the API server breaks or the node agent crashes, SPDY clients (kubectl before 1.30)
-  report exit code 0.
-- Permissions are checked only when a session starts. Bearer tokens are not accepted in the `Sec-WebSocket-Protocol`
-  header.
-- One `port-forward` session supports at most 512 connections. They share one TCP connection, so one connection with a
-  stalled reader blocks the others. The `?ports=` query parameter accepts at most 40 ports.
+- An exec, attach or port-forward session closes when its API server or node agent stops, or after four hours without
+  traffic. The container keeps running. If the connection to the API server breaks or the node agent crashes, SPDY
+  clients (kubectl before 1.30) exit with code 0, as if the command had succeeded.
+- Permissions are checked only when an exec, attach or port-forward session starts. Bearer tokens are not accepted in
+  the `Sec-WebSocket-Protocol` header.
+- One `port-forward` session supports at most 512 forwarded connections. The session uses a single TCP connection, so a
+  stalled reader on one forwarded connection blocks all the others. A WebSocket port-forward request can list at most 40
+  ports in its `?ports=` query parameter.
 - After a `port-forward` client closes its side of a connection, the pod has 10 seconds to finish responding. The limit
   exists because kubectl does not distinguish half-closed connections from disconnected clients.
 - A WebSocket message can be at most 32 MiB. WebSocket protocols before `v5` cannot signal the end of input.
@@ -2334,8 +2430,9 @@ keelson image rm nginx
 ```
 
 - `pull` expands short names as Docker does: `nginx` means `docker.io/library/nginx:latest`.
-- `build` copies programs from this host into the image's `/usr/bin`. It adds the libraries that `ldd` lists, a few files
-  in `/etc`, and the links for busybox commands. It does not add data files or script interpreters.
+- `build` copies programs from this host into the image's `/usr/bin`. It adds their dynamic loader, the libraries that
+  `ldd` lists, a few files in `/etc`, and the links for busybox commands. It does not add data files or script
+  interpreters.
 - `load` accepts OCI archives and `docker save` archives, either uncompressed or compressed with gzip or zstd. If the
   archive does not name the image, set a name with `--name`.
 - `save` writes one file that is valid as both an OCI archive and a `docker save` archive.
@@ -2355,20 +2452,32 @@ mirrors:
   docker.io:                  # or "*" for all other registries
     endpoint:
       - https://mirror.example:5000
+    rewrite:
+      "^library/(.*)": "hub/$1"
 configs:
   mirror.example:5000:        # or "*" for all other servers
-    auth: {username: ada, password: secret}    # or auth: USERNAME:PASSWORD in Base64
+    auth: {username: ada, password: secret}    # or auth, identity_token or token
     tls: {ca_file: /etc/mirror.crt}            # also cert_file, key_file, insecure_skip_verify
+auths: {}                     # deprecated; maps a server to the keys of auth
 disable-default-registry-endpoint: true
 stall-timeout: 60s
 ```
 
-A download fails if the server sends no data for `stall-timeout` (default 60s, at most 1h).
+| Key | Description |
+|---|---|
+| `endpoint` | The URLs of the mirrors. An address without a scheme uses HTTPS. On localhost, HTTP is tried next. |
+| `rewrite` | Maps regular expressions to replacements for the repository path. The first rule that changes the path applies, and only at the listed endpoints. The image keeps its name. |
+| `auth` | `username` and `password`; or `auth`, which is `USERNAME:PASSWORD` in Base64; or `identity_token`, an OAuth 2.0 refresh token; or `token`, a bearer token. |
+| `tls` | Applies to the server, and to its token service and redirect targets unless they have their own entry. `ca_file` is trusted in addition to the host's CA certificates. |
+| `stall-timeout` | A download fails if the server sends no data for this long. The default is 60s and the maximum is 1h. |
 
 The node tries the mirrors in order, and then the registry itself. With `disable-default-registry-endpoint`, the node
 contacts the registry itself only if no mirrors are configured for it. If a pull fails, the error includes the result
-from each endpoint. Plain HTTP is used only for an `http://` endpoint, and for a registry on localhost after HTTPS has
-failed.
+from each endpoint.
+
+The node reads the host's CA certificates from the usual paths of Debian, Fedora, RHEL, SUSE and Alpine. To use other
+paths, set `SSL_CERT_FILE` or `SSL_CERT_DIR`. The node follows a redirect from HTTPS to HTTP only for content whose digest
+it already knows, such as a layer. Credentials are never sent to another scheme, host or port after a redirect.
 
 ### Image pull secrets
 
@@ -2377,33 +2486,106 @@ The pod's credentials for a registry are therefore also sent to that registry's 
 before the credentials in `registries.yaml`. If a cached image was pulled with a secret, another pod can use the image
 only with the same secret or with credentials that the registry accepts.
 
+The same applies to the layers of such an image. If an image in another repository lists one of these layers, and the
+pod does not have the secret, the node downloads the layer again from that repository.
+
+### Credential providers
+
+For registries with short-lived passwords, such as Amazon ECR, the node runs kubelet credential providers. Install the
+provider's executable and a `CredentialProviderConfig` on each host:
+
+```yaml
+apiVersion: kubelet.config.k8s.io/v1
+kind: CredentialProviderConfig
+providers:
+  - name: ecr-credential-provider
+    apiVersion: credentialprovider.kubelet.k8s.io/v1
+    matchImages: ["*.dkr.ecr.*.amazonaws.com"]
+    defaultCacheDuration: 6h
+    env: [{name: AWS_PROFILE, value: nodes}]
+```
+
+```sh
+keelson up --agent-flag image-credential-provider-config=/etc/keelson/providers.yaml \
+  --agent-flag image-credential-provider-bin-dir=/usr/local/libexec/providers
+```
+
+The node agent reads the configuration when it starts. It runs a provider for at most one minute, and caches the
+response as `cacheKeyType` and `cacheDuration` specify. The credentials are tried after the pod's secrets and before those
+in `registries.yaml`. Every pod on the node can use them. If a provider fails, the pull continues without it.
+
+## Pull through an HTTP proxy
+
+Set `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, or their lowercase forms, in the environment of `keelson up`,
+`keelson join` or `keelson image pull`. With systemd, add them to `/etc/default/keelson`:
+
+```sh
+HTTPS_PROXY=http://ada:secret@proxy.example:3128
+HTTP_PROXY=http://ada:secret@proxy.example:3128
+NO_PROXY=.corp.example,mirror.example:5000,10.0.0.0/8
+```
+
+A running node keeps the values that it was started with. Note that `sudo` removes these variables unless you run
+`sudo -E`. Pods do not inherit them.
+
+`NO_PROXY` is a comma-separated list, with the same rules as in Go and containerd. `corp.example` matches that domain and
+its subdomains, and `.corp.example` only the subdomains. An IP address or CIDR range matches only a registry that is
+specified by IP address. A domain or an IP address can have a port, and `*` matches all hosts. Loopback addresses and the
+cluster's registry are always reached directly. If the proxy inspects TLS, add its CA to the host's CA certificates.
+
 ## Image pulls
 
 A node pulls up to 8 images in parallel, and up to 3 layers of each image. Every blob is verified against its digest, and
 every unpacked layer against its `diff_id`. An interrupted download resumes where it stopped, even if the process was
-killed. A failed pull is reported in the pod's status as `ErrImagePull`, and is retried with a back-off.
+killed. If the server rejects the range request, the download starts again from the beginning.
+
+- For a cached image, the node sends only a HEAD request, unless the tag has changed or the pod has another pull secret.
+  Docker Hub does not count HEAD requests toward its rate limit.
+- After status 408, 429, 500, 502, 503 or 504, or a closed connection, a request is retried up to four times. A manifest
+  request is retried only once if another endpoint remains. The node waits as long as `Retry-After` specifies, and tries
+  the next endpoint or fails the pull if that is more than 30 seconds.
+- If a registry has several IP addresses, the node tries the next one after 250 ms, and alternates between IPv6 and IPv4.
+  The requests of a pull share connections.
+
+A failed pull is reported in the pod's status as `ErrImagePull`, and is retried with a back-off.
+
+## Platforms and file metadata
+
+From a multi-platform image, the node pulls the variant for its own architecture. If there is none, an amd64 node uses
+386, and an arm64 node uses 32-bit arm. A single-platform Linux image is pulled regardless of the architecture that it
+declares. If the node cannot run its programs, the container fails with `exec format error`.
+
+Files have the same names, modes, owners, links, extended attributes and modification times as with containerd. If a
+layer contains files in a directory but no entry for the directory itself, the directory inherits its mode, owner and
+extended attributes from the lower layers. There are three differences from containerd:
+
+- A file's access time is set to its modification time.
+- SELinux labels in a layer are ignored.
+- If one layer deletes a directory and then creates it again, the directory's previous contents stay deleted.
 
 ## Disk usage and garbage collection
 
 Each layer is stored in both compressed and unpacked form, and is shared by all images that contain it. When disk usage
-reaches 85%, the node removes the least recently used images until usage falls to 80%. Images that a pod used within the
-last two minutes are kept. Images from `keelson image build` or `load` are not garbage collected while they have a tag.
+reaches the node agent's `--image-gc-high-threshold` (default 85%), the node removes the least recently used images until
+usage falls to `--image-gc-low-threshold` (default 80%). Images that a pod used within `--minimum-image-ttl-duration`
+(default 2m) are kept. Images from `keelson image build` or `load` are not garbage collected while they have a tag.
 
 ## Limits
 
 - Unpacking requires the `gzip` and `zstd` programs, from the Debian packages of the same names.
-- `HTTPS_PROXY`, credential helpers, identity tokens, the `rewrite` key and signature verification are not supported.
-- The following are rejected: digests other than SHA-256, schema 1 manifests, sparse tar entries, hard links into another
-  layer, zstd windows larger than 128 MiB, images without layers, and images for the 386 architecture.
+- Signature verification, `https://` and `socks5://` proxy URLs, and proxy authentication other than Basic are not
+  supported.
+- `keelson image pull` does not run credential providers. Providers with `tokenAttributes` are rejected.
+- The following are rejected: digests other than SHA-256, schema 1 manifests, sparse files in the old GNU tar format, hard
+  links into another layer, zstd windows larger than 128 MiB, and images without layers.
 - The `urls` field of a layer is ignored.
-- Bytes in a file name that are not valid UTF-8 are replaced with U+FFFD.
-- If a layer contains files in a directory but no entry for the directory itself, the directory is owned by root and has
-  mode 755. Such a directory also hides a symbolic link at the same path in a lower layer.
+- An image that an earlier Keelson release unpacked keeps its file metadata. To unpack it again, remove it and all images
+  that share its layers with `keelson image rm`.
+- As with containerd, if a layer contains `bin/x` but no entry for `bin`, the directory `bin` hides a symbolic link with
+  that name in a lower layer.
 - Each layer is unpacked separately for overlayfs. If a layer deletes a file that no lower layer contains, the whiteout
   (deletion marker) can appear in directory listings. An opaque whiteout in the root directory has no effect.
 - A container's image can have up to 200 distinct layers.
-- A node reuses a cached blob for any image that refers to its digest. A user who knows the layer digests of a cached
-  private image can therefore read its files, by running an image that references the same layers.
 - A pull continues to completion even if its pod is deleted.
 
 """#),
@@ -2476,7 +2658,7 @@ these additional variables.
 
 | Field | Behavior |
 |---|---|
-| `subPath`, `subPathExpr` | Mounts part of the volume and creates missing directories. Symbolic links that are absolute or point outside the volume are rejected. |
+| `subPath`, `subPathExpr` | Mounts part of the volume and creates missing directories. Symbolic links that point outside the volume are rejected. |
 | `readOnly` | Mounts the volume read-only. Other mounts inside the volume remain writable, unless `recursiveReadOnly` is also set. |
 | `mountPropagation` | For a `hostPath` volume, requires the path to be on a shared mount (`mount --make-rshared`). |
 | The pod's `fsGroup` | Sets the group of the files in all volume types except `hostPath`. For a `local` volume, `fsGroupChangePolicy` applies. |
@@ -2498,8 +2680,8 @@ that path.
 
 ## Limits
 
-- Keelson rejects huge pages, `volumeDevices`, `mountOptions` and any volume type that is not listed on this page. The
-  error identifies the field. A pod with `hostUsers: false` cannot use `hostPath` volumes or PVCs.
+- Keelson rejects huge pages, `volumeDevices`, `mountOptions` and any volume type that is not listed on this page, unless
+  no container mounts the volume. The error identifies the field. A pod with `hostUsers: false` cannot use `hostPath` volumes or PVCs.
 - If an image declares a `VOLUME` at a path inside a volume that you mount, files at that path are stored in your
   volume. In contrast, containerd stores them in a separate directory, which it deletes with the container.
 - An environment variable cannot contain binary data. A container does not start while its `env` refers to a ConfigMap
@@ -2551,24 +2733,24 @@ annotation `storageclass.kubernetes.io/is-default-class: "true"`. To have no def
 To create your own class, set `provisioner: keelson.dev/local` and `volumeBindingMode: WaitForFirstConsumer`. You can
 also set `reclaimPolicy`, `allowVolumeExpansion` and `allowedTopologies`.
 
-You can apply your own `local-path` class with a different provisioner, such as Rancher's local-path-provisioner. Your
-class replaces the built-in class until you delete yours.
+You can replace the built-in `local-path` class by applying a class of the same name with another provisioner, such as
+Rancher's local-path-provisioner. Deleting your class restores the built-in class.
 
 ## Local volumes
 
 A local volume is an ext4 file system inside a file whose disk space is reserved in advance. The file has the size that
-the PVC requests, at least 16 MiB. It is stored under `volumes/` in the node directory (`/var/lib/keelson/nodes/NAME` by
-default). A new volume is empty and writable by all users. File system metadata uses part of the space: a 1 GiB volume
-has room for about 957 MiB of files. `keelson down` unmounts volumes and keeps their data, and `keelson down --purge`
-deletes the data.
+the PVC requests. Requests below 16 MiB are rounded up to 16 MiB. The file is stored under `volumes/` in the node
+directory (`/var/lib/keelson/nodes/NAME` by default). A new volume is empty and writable by all users. File system
+metadata uses part of the space: a 1 GiB volume has room for about 957 MiB of files. `keelson down` unmounts volumes and
+keeps their data, and `keelson down --purge` deletes the data.
 
-Because the space is reserved, writes to the volume succeed even if the node's disk is full. In the following cases,
-Keelson reserves no space and creates the volume as a plain directory, as k3s does:
+Because a volume's disk space is reserved, writes to the volume succeed even if the node's disk is full. If Keelson
+cannot reserve the space, it creates the volume as a plain directory, as k3s does. These rules apply:
 
-- If the volume would use more than half of the free disk space.
-- If the free disk space would drop below 1 GiB or 10% of the disk size, whichever is smaller.
-- If the disk has a copy-on-write file system (btrfs, ZFS or bcachefs), which cannot reserve space.
-- If the node lacks loop devices, the package `e2fsprogs` or the package `mount`.
+- Keelson reserves at most half of the free disk space for a new volume.
+- Keelson always leaves 1 GiB unreserved. On a disk smaller than 10 GiB, it leaves 10%.
+- Space cannot be reserved on a copy-on-write file system (btrfs, ZFS or bcachefs).
+- To reserve space, the node needs loop devices and the packages `e2fsprogs` and `mount`.
 
 A volume that is a plain directory has no size limit, and writes fail with `ENOSPC` while the disk is full. When Keelson
 creates a plain directory, the PVC gets a warning event and the PersistentVolume gets the annotation
@@ -2583,17 +2765,19 @@ checks the file system and mounts it again.
 The file that contains a volume can be sparse, for example after `fstrim` or because an earlier Keelson release created
 it. The node agent reserves disk space for the unallocated parts of a sparse file. If the disk is too full or uses
 copy-on-write, the reservation fails and the PVC gets `VolumeConditionAbnormal` events. If the reservation fails and
-less than 8 GiB is free, the volume is mounted with `sync`, so that applications get an error when a write fails.
+less than 8 GiB is free, the volume is mounted with the `sync` option, so that applications get an error when a write
+fails.
 
 ## Resize a volume
 
 To expand a volume, increase the storage request in its PVC. The node must be able to reserve the additional space.
 Lowering the request afterward does not shrink the volume.
 
-Resizing a mounted file system requires `CAP_SYS_RESOURCE`. If the kernel rejects the online resize, the PVC has the
-condition `FileSystemResizePending` until no pod is using the volume. For a StatefulSet, run `kubectl rollout restart`
-to release the volume briefly. The node agent then copies the volume and expands the copy. The resize fails if the copy
-would leave less than 5% of the disk free.
+To resize a mounted file system, the node agent needs `CAP_SYS_RESOURCE`. If the kernel rejects the online resize, the
+PVC has the condition `FileSystemResizePending` until no pod is using the volume. For a StatefulSet, run
+`kubectl rollout restart` to release the volume briefly. Once the volume is unused, the node agent expands a copy of it,
+because an offline resize must not be interrupted. The resize fails if the copy would leave less than 5% of the disk
+free.
 
 ## Delete a volume
 
@@ -2606,12 +2790,13 @@ To reuse a `Released` volume, remove its `claimRef` and create a PVC with `volum
 delete the volume and its data, change its reclaim policy to `Delete`.
 
 If a node is permanently lost, delete the Node, the PVC and the pod, so that the workload can start on another node. If
-the lost node ever reconnects, it deletes the volume's data.
+the lost node ever reconnects, the volume's data on that node is deleted.
 
 ## Static PersistentVolumes
 
-Keelson first tries to bind a PVC to an available PersistentVolume of the same StorageClass, before provisioning one.
-Keelson chooses the smallest volume that satisfies the PVC's size, access modes, volume mode and `selector`.
+Before it provisions a new volume, Keelson tries to bind the PVC to an available PersistentVolume of the same
+StorageClass. Keelson chooses the smallest volume that satisfies the PVC's size, access modes, volume mode and
+`selector`.
 
 - To bind to a volume that has no class, set `storageClassName: ""` in the PVC.
 - To bind a specific pair, set `volumeName` in the PVC or `claimRef` in the PersistentVolume.
@@ -2643,12 +2828,13 @@ spec:
 
 ## Limits
 
-- CSI drivers are not supported, and nodes mount only `local` and `hostPath` PersistentVolumes. A PVC whose StorageClass
-  has another provisioner gets an event that explains this.
+- CSI drivers are not supported, and nodes mount only `local` and `hostPath` PersistentVolumes. A PVC that waits for a
+  provisioner other than `keelson.dev/local` gets a `CSINotSupported` event.
 - Keelson does not provision a volume for a PVC with `ReadWriteMany`, `ReadOnlyMany`, `volumeMode: Block`, a `selector`
   or a `dataSource`. The same applies if the PVC's StorageClass has `parameters` or `mountOptions`.
 - The scheduler does not consider the free disk space of a node.
-- A PersistentVolume refers to its data by an absolute path, so do not move the node directory.
+- A PersistentVolume refers to its data by an absolute path, so do not move the node directory (by default,
+  `/var/lib/keelson/nodes/NAME`).
 - A pod that sets `nodeName` bypasses the scheduler. For that pod, Keelson neither provisions volumes nor enforces
   `ReadWriteOncePod`.
 
@@ -2671,7 +2857,7 @@ Deployments, ReplicaSets and ReplicationControllers work as in Kubernetes, inclu
 `kubectl scale`. If a rollout is stuck, `keelson why deploy/web` shows the reason.
 
 Keelson removes a pod from its Services before it sends the stop signal. No connections are lost, provided that another
-pod is ready and the stopping server finishes its accepted connections. Pods are stopped in this way during updates,
+pod is ready and the terminating pod finishes serving its open connections. Pods are stopped in this way during updates,
 rollbacks, scaling down, node drains and graceful node shutdowns.
 
 If you scale a Deployment during a rollout, no ReplicaSet is scaled up beyond twice the new `replicas` of the
@@ -2679,7 +2865,7 @@ Deployment, even with a `maxSurge` above 100%.
 
 ## Annotations
 
-These annotations enable features that Kubernetes does not have. They do not require an add-on.
+The following annotations enable features that Kubernetes does not have. They do not require an add-on.
 
 | Annotation (prefix `keelson.dev/`) | Set on | Effect |
 |---|---|---|
@@ -2691,10 +2877,10 @@ These annotations enable features that Kubernetes does not have. They do not req
 
 ## Automatic rollback
 
-With `keelson.dev/revert-on-failure`, a Deployment that exceeds its progress deadline returns to the pod template of its
-last completed rollout. Keelson records a `RolloutReverted` event. The Deployment is not rolled back again until another
-rollout completes, so it cannot alternate between two broken revisions. A Deployment's first rollout and a paused
-rollout are never rolled back. If you apply the broken manifest again, the rollout is retried.
+If a Deployment with the annotation `keelson.dev/revert-on-failure` exceeds its progress deadline, it returns to the pod
+template of its last completed rollout. Keelson records a `RolloutReverted` event. The Deployment is not rolled back
+again until another rollout completes, so it cannot alternate between two broken revisions. A Deployment's first rollout
+and a paused rollout are never rolled back. If you apply the broken manifest again, the rollout is retried.
 
 ## Roll out ConfigMap and Secret changes
 
@@ -2707,52 +2893,55 @@ kubectl rollout undo deployment/web
 ```
 
 With the annotation `keelson.dev/rollout-on-change`, Keelson creates an immutable copy, such as `settings-x7k2p`, of
-each ConfigMap and Secret that the pods use for environment variables or volumes. The pods read these copies. The pod
-template annotation `keelson.dev/configuration` lists the copies. The pod template still refers to the original
-ConfigMaps and Secrets by name. Adding or removing `rollout-on-change` replaces the pods once.
+each ConfigMap and Secret that the pods use for environment variables or volumes. The pods read these copies. The
+annotation `keelson.dev/configuration` on the pod template lists the copies. The pod template still refers to the
+original ConfigMaps and Secrets by name. Adding or removing `rollout-on-change` replaces the pods once.
 
-1. When the data in a ConfigMap or Secret changes, one new pod, the canary, starts with the new data. All other pods
-   keep the old data, even if they are replaced. With `maxSurge: 0`, one old pod is stopped to make room for the canary.
-   The `Recreate` strategy has no canary.
-2. When the canary has been ready for 10 seconds (or the value of the `canary-seconds` annotation), the rolling update
-   continues normally.
-3. `kubectl rollout undo` or an automatic rollback switches back to the earlier copies, without a canary. Keelson never
-   modifies your original ConfigMap or Secret. After a rollback, reapplying the ConfigMap or Secret with unchanged data
-   does not start a rollout. The next change to its data is rolled out as usual.
+1. When the data in a ConfigMap or Secret changes, one new pod, the canary, starts with the new data. All other pods,
+   and any pods that replace them, still use the old data. With `maxSurge: 0`, one old pod is stopped to make room for
+   the canary. The `Recreate` strategy has no canary.
+2. When the canary has been ready for 10 seconds (configurable with the Deployment's annotation
+   `keelson.dev/canary-seconds`), the rolling update continues normally.
+3. `kubectl rollout undo` or an automatic rollback returns the pods to the earlier ConfigMap and Secret data, without a
+   canary. Keelson never modifies your original ConfigMap or Secret. After a rollback, reapplying the ConfigMap or
+   Secret with unchanged data does not start a rollout. The next change to its data is rolled out as usual.
 
-Each change creates a revision. To combine changes, such as a new image and its configuration, into one revision, make
-them between `kubectl rollout pause` and `kubectl rollout resume`. A copy is deleted together with the last revision
+With `rollout-on-change`, each change to a ConfigMap or Secret creates a Deployment revision. To combine changes, such
+as a new image and its configuration, into one revision, make them between `kubectl rollout pause` and
+`kubectl rollout resume`. Keelson's immutable copy of a ConfigMap or Secret is deleted together with the last revision
 that uses it (see `revisionHistoryLimit`).
 
 ## Reload configuration with a signal
 
-With `signal-on-change: SIGHUP`, every container that mounts a ConfigMap or Secret receives the signal. To choose the
-containers, use a value such as `web=SIGHUP,logs=SIGUSR1`. The node agent sends the signal to the container's main
-process after the new files are in place. `kubectl describe pod` shows a `Signalled` event, or a `FailedSignal` event
-with the reason. If the node agent crashes, a signal can be sent twice, but it is never lost.
+If a pod has the annotation `keelson.dev/signal-on-change: SIGHUP`, each container receives the signal when a ConfigMap
+or Secret that it mounts changes. To choose the containers, use a value such as `web=SIGHUP,logs=SIGUSR1`. The node
+agent sends the signal to the container's main process after the new files are in place. `kubectl describe pod` shows a
+`Signalled` event, or a `FailedSignal` event with the reason. If the node agent crashes, a signal can be sent twice, but
+it is never lost.
 
 ## Limits
 
-- Only pod readiness decides whether a canary or a rollout is healthy, so give the pods a readiness probe. As in
-  Kubernetes, a crashing pod that becomes ready after each restart counts as progress and extends the progress deadline.
-  A crashing canary (the first pod that gets changed ConfigMap or Secret data) does not extend the deadline.
+- Only pod readiness decides whether a rollout is healthy, so give the pods a readiness probe. As in Kubernetes, a
+  crashing pod that becomes ready after each restart counts as progress and extends the progress deadline. A crashing
+  canary (the first pod that gets changed ConfigMap or Secret data) does not extend the deadline.
 - The ConfigMap and Secret copies that `rollout-on-change` creates count toward resource quotas. If a copy cannot be
   created, the Deployment still scales but does not roll out changes. Its `Progressing` condition shows the reason.
 - After you change a Secret, the copies that `rollout-on-change` made for earlier revisions still contain the old data.
 - Do not delete the ConfigMap and Secret copies that `rollout-on-change` creates. Automatic rollback does not return to
   a revision whose copy is missing. If you return to that revision with `kubectl rollout undo`, Keelson uses the latest
-  data and records a `CopyLost` warning.
-- `rollout-on-change` does not copy `imagePullSecrets`. An optional ConfigMap or Secret might not exist when a pod
-  starts. If you create it later, that pod uses the original object, not an immutable copy.
+  data of the ConfigMap or Secret and records a `CopyLost` warning.
+- `rollout-on-change` does not copy `imagePullSecrets`. If you create an optional ConfigMap or Secret after a pod has
+  started, that pod reads the object itself, not an immutable copy.
 - `kubectl rollout undo` also restores the Deployment's earlier annotations, including those that start with
-  `keelson.dev/`. With `rollout-on-change`, `kubectl replace` switches the Deployment to the latest ConfigMap and Secret
-  data, even after a rollback.
-- `signal-on-change` sends no signal for files that are mounted with `subPath` or copied by `rollout-on-change`, because
-  these files never change. If a `projected` volume includes a ConfigMap or Secret, a change to any of its files
-  triggers the signal, even a token renewal.
-- `signal-on-change` can terminate a process that has not yet installed a signal handler. A container's main process is
-  normally PID 1, which ignores unhandled signals. With `shareProcessNamespace`, `hostPID` or the RuntimeClass
-  `process`, the main process is not PID 1, so an unhandled `SIGHUP` terminates it.
+  `keelson.dev/`. If you run `kubectl replace` on a Deployment that has `rollout-on-change`, its pods switch to the
+  latest ConfigMap and Secret data, even after a rollback.
+- The `signal-on-change` annotation has no effect on `subPath` mounts or on workloads that use `rollout-on-change`,
+  because the mounted files never change in either case. If a `projected` volume includes a ConfigMap or Secret, a
+  change to any file in the volume triggers the signal, even a token renewal.
+- The signal that the `signal-on-change` annotation specifies can terminate a process that has not yet installed a
+  signal handler. A container's main process is normally PID 1, which ignores unhandled signals. With
+  `shareProcessNamespace`, `hostPID` or the RuntimeClass `process`, the main process is not PID 1, so an unhandled
+  `SIGHUP` terminates it.
 
 """#),
   ManualPage(topic: "statefulsets", aliases: [], chapter: "Workloads", title: "StatefulSets", text: #"""
@@ -2820,13 +3009,15 @@ ControllerRevisions.
 | `type: OnDelete` | A pod is updated only when you delete it |
 
 An update stops at a pod that does not become ready. **If you roll back or correct the template, Keelson replaces that
-pod automatically.** In Kubernetes, you must delete the pod manually. Keelson replaces the pod only if both conditions
-are true:
+pod automatically.** In Kubernetes, you must delete the pod manually. Keelson replaces the pod only if it meets both of
+the following conditions:
 
-- The pod that blocks the update has never been ready.
-- The pod belongs to a revision that never finished rolling out, or that never had a ready pod.
+- The pod that blocks the update must never have been ready.
+- The pod that blocks the update must belong to a revision that either never finished rolling out or never had a ready
+  pod.
 
-Any other unready pod might be recovering its data, so Keelson replaces it only in the normal update order.
+An unready pod that does not meet both conditions for automatic replacement might be recovering its data. Keelson
+replaces such a pod only in the normal update order.
 
 ## PVC retention
 
@@ -2847,20 +3038,22 @@ the node reports that they have stopped. If you know that the host is powered of
 kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
 ```
 
-Deleting the Node, or deleting the pod with `--force`, also allows the pod to be replaced. If the host is still running
-when the pod is replaced, two copies of the pod run at the same time.
+Instead of marking the node as out of service, you can delete the Node object or run `kubectl delete pod --force`.
+Either action allows the pod to be replaced. If the host is still running when the pod is replaced, two copies of the
+pod run at the same time.
 
 ## Limits
 
 - A local volume stays on its node, so its pod can run only on that node. To start with an empty volume on another node,
   delete the PVC and the pod.
-- As in Kubernetes, `whenScaled: Delete` keeps a PVC if its pod was already missing when you scaled down.
-- You cannot change `volumeClaimTemplates`. Resize the PVCs directly, or delete the StatefulSet with `--cascade=orphan`
-  and create it again.
+- As in Kubernetes, `whenScaled: Delete` keeps a PVC if its pod did not exist at the time that you scaled down.
+- You cannot change `volumeClaimTemplates`. To resize volumes, edit the PVCs directly. To use different templates,
+  delete the StatefulSet with `--cascade=orphan` and create it again.
 - A StatefulSet whose name is longer than 52 characters cannot create pods, because the name becomes part of a label
   value.
-- Timestamps have one-second precision. If a pod becomes unready within a second of starting, Keelson therefore assumes
-  that it was never ready. A rollback can replace such a pod automatically.
+- Because timestamps have one-second precision, Keelson assumes that a pod was never ready if it became unready within a
+  second of starting. If such a pod blocks a rolling update, Keelson can replace it automatically when you roll back the
+  StatefulSet.
 
 """#),
   ManualPage(topic: "jobs", aliases: [], chapter: "Workloads", title: "Jobs and CronJobs", text: #"""
@@ -2898,9 +3091,9 @@ A pod of an Indexed Job gets its index in the environment variable `JOB_COMPLETI
 
 ### Retries and completion
 
-After a pod fails, the next pod starts after a back-off delay of 10 s, then 20 s, and so on up to 10 minutes. A
-successful pod resets the delay. To prevent node drains from counting toward `backoffLimit`, add a `podFailurePolicy`
-rule that ignores the `DisruptionTarget` condition.
+After a pod fails, the next pod starts after a back-off delay of 10 s, then 20 s, and so on up to 10 minutes. When a pod
+succeeds, the next failure has a delay of 10 s again. To prevent node drains from counting toward `backoffLimit`, add a
+`podFailurePolicy` rule that ignores the `DisruptionTarget` condition.
 
 A Job gets the `SuccessCriteriaMet` or `FailureTarget` condition as soon as its result is known. It gets the `Complete`
 or `Failed` condition when all its pods have stopped.
@@ -2911,8 +3104,9 @@ If a helper container never exits, define it as a sidecar container: put it in `
 ### Delete a Job
 
 `kubectl delete job` also deletes the Job's pods. As in Kubernetes, a DELETE request without `propagationPolicy` keeps
-the pods. The finalizer `batch.kubernetes.io/job-tracking` keeps each pod until the Job has counted it. If the Job is
-deleted or no longer owns the pod, the finalizer is removed even if the pod has not been counted.
+the pods. The finalizer `batch.kubernetes.io/job-tracking` keeps each pod until the Job's status has counted the pod as
+succeeded or failed. If the Job is deleted or no longer owns the pod, the finalizer is removed even if the pod has not
+been counted.
 
 ## CronJobs
 
@@ -2929,8 +3123,8 @@ deleted or no longer owns the pod, the finalizer is removed even if the pod has 
 A CronJob never creates two Jobs for the same scheduled time (in UTC). After any downtime or suspension, only the most
 recent missed run starts.
 
-A Job that you create with `kubectl create job --from` counts toward the history limits, but not toward
-`concurrencyPolicy`. The CronJob records an `UnexpectedJob` event for that Job.
+A Job that you create with `kubectl create job --from` counts toward the CronJob's `successfulJobsHistoryLimit` or
+`failedJobsHistoryLimit`, but not toward `concurrencyPolicy`. The CronJob records an `UnexpectedJob` event for that Job.
 
 ## Limits
 
@@ -2941,10 +3135,11 @@ A Job that you create with `kubectl create job --from` counts toward the history
 - A CronJob starts at most one Job per minute, and its name can have at most 52 characters. In a schedule, Sunday is 0,
   not 7.
 - A pod on an unreachable node might still be running when its replacement starts. To prevent this, set
-  `podReplacementPolicy: Failed`. With either policy, the Job finishes only after the node reconnects, is deleted, or is
-  marked out of service. See `keelson help nodes`.
+  `podReplacementPolicy: Failed`. Regardless of `podReplacementPolicy`, the Job finishes only after the node reconnects,
+  is deleted, or is marked out of service. See `keelson help nodes`.
 - With `backoffLimitPerIndex`, the failure count of each completion index is stored in a pod annotation. To preserve the
-  count, a finalizer keeps a failed pod until its replacement is created, even while the Job is suspended.
+  count, a finalizer prevents the deletion of a failed pod until the replacement pod is created, even while the Job is
+  suspended.
 - A controller manager failover resets a Job's back-off delay, but not its failure count.
 - The Kubernetes metrics `job_controller_*` and `cronjob_controller_*` are not available.
 
@@ -2964,7 +3159,7 @@ kubectl autoscale deployment web --min=2 --max=10 --cpu-percent=60     # kubectl
 kubectl describe hpa web
 ```
 
-To compare usage with resource requests, or to read the node agents' metrics endpoints, see `keelson help top`.
+To compare usage with resource requests, see `keelson help top`. For the nodes' metrics, see `keelson help kubelet-api`.
 
 ## How usage is measured
 
@@ -2974,15 +3169,17 @@ To compare usage with resource requests, or to read the node agents' metrics end
 | Node | Usage of the entire host | `MemTotal` minus `MemAvailable` |
 
 The node agent (Keelson's equivalent of the kubelet) samples usage every 10 s and when it receives a metrics request. A
-pod has metrics after its containers have run for one second. For a pod that runs directly on the host without a cgroup,
-Keelson adds up the usage of the pod's running processes. A process that starts a new session (`setsid`) is not counted.
+pod has metrics after its containers have run for one second. If a pod runs as host processes (RuntimeClass `process`)
+and has no cgroup, Keelson adds up the usage of the pod's running processes. A process that starts a new session
+(`setsid`) is not counted.
 
-If several nodes run on one host, each reports the usage of the entire host. Metrics are not stored, so there is no
-history and you cannot watch them. The `view` ClusterRole can read metrics.
+If several nodes run on one host, each reports the usage of the entire host. Metrics are not stored, so the metrics API
+has no history and does not support watch requests. The `view` ClusterRole can read metrics.
 
-For each metrics request, the API server queries the relevant ready nodes, 32 at a time. It stops waiting for responses
-after 5 s in total, or after 2 s without a response from any node. If a node stops responding, the API server omits the
-node from the results after 10 s. Until then, it returns the node's last metrics if they are less than one minute old.
+For each metrics request, the API server queries the ready nodes that have the requested metrics, 32 at a time. It stops
+waiting for responses after 5 s in total, or after 2 s without a response from any node. If a node stops responding, the
+API server omits the node from the results after 10 s. During those 10 s, the API server returns the node's last metrics
+if they are less than one minute old.
 
 ## HorizontalPodAutoscaler
 
@@ -2990,25 +3187,28 @@ An HPA can scale a Deployment, ReplicaSet, StatefulSet or ReplicationController.
 whose scale subresource has a `labelSelectorPath`. The supported metrics are `cpu` and `memory`, for entire pods (type
 `Resource`) or for one container (type `ContainerResource`).
 
-The controller calculates the replica count once per sync period and whenever the HPA's spec changes:
+The HPA controller calculates the replica count once per sync period (15s by default) and whenever the HPA's spec
+changes:
 
-1. Each metric recommends `ceil(pods * usage / target)` replicas, or no change if usage is within `tolerance` of the
-   target. A `Utilization` target requires a resource request in every container that the metric includes.
+1. For each metric, the HPA recommends `ceil(pods * usage / target)` replicas, where `pods` is the number of pods and
+   `usage` is their average usage. It recommends no change if usage is within `tolerance` of the target. A `Utilization`
+   target requires a resource request in every container that the metric includes.
 2. When scaling up, the HPA assumes zero usage for pods that have no metrics or are still starting. When scaling down,
    it ignores pods that are still starting, and assumes that pods without metrics are exactly at the target. If the
-   target is a `Utilization` below 100%, those pods are instead assumed to use 100% of their requests.
+   target is a `Utilization` below 100%, pods without metrics are instead assumed to use 100% of their requests.
 3. The HPA uses the highest of the recommended replica counts. If one metric cannot be read, the HPA can still scale up
    based on the other metrics, but it does not scale down.
 4. The HPA never scales down below the highest replica count recommended during the stabilization window.
-5. The policies in `behavior` limit the scaling rate. Without `behavior`, the new replica count is at most twice the
-   current count or 4, whichever is greater.
+5. The policies in `behavior` limit the scaling rate. Without `behavior`, the new replica count is at most 4 or twice
+   the current count, whichever is greater.
 
 A workload with 0 replicas is not scaled. If an HPA does not scale, its conditions in `kubectl describe hpa` show the
 reason. If the same warning recurs, the HPA records only one event.
 
 ## Controller flags
 
-Set these flags on `keelson controller-manager`, or on `keelson up`, which saves them and passes them on.
+Set the following flags on `keelson controller-manager` or on `keelson up`. `keelson up` saves the flags and passes them
+to the controller manager.
 
 | Flag (prefix `--horizontal-pod-autoscaler-`) | Default | Meaning |
 |---|---|---|
@@ -3027,9 +3227,10 @@ A hollow node is a simulated node that runs no containers. To simulate usage, ad
 `keelson.dev/hollow-usage: cpu=250m,memory=64Mi` to a pod on a hollow node. Each running container of the pod reports
 these values, and you can change them at any time.
 
-Hollow nodes report usage over HTTPS, so they need a port and a serving certificate. `keelson up --nodes 0` creates such
-a certificate for the node names `hollow-1` to `hollow-1000`. To start 100 hollow nodes, run the following command in
-the cluster's `pki` directory (by default, `/var/lib/keelson/pki` for root and `~/.keelson/pki` for other users):
+Hollow nodes report usage over HTTPS, so they need a port and a serving certificate. If you create the cluster without
+nodes (`keelson up --nodes 0`), Keelson creates such a certificate for the node names `hollow-1` to `hollow-1000`. To
+start 100 hollow nodes, run the following command in the cluster's `pki` directory (by default, `/var/lib/keelson/pki`
+for root and `~/.keelson/pki` for other users):
 
 ```sh
 keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key clients/root.key \
@@ -3044,7 +3245,7 @@ keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key 
   the previous leader added or removed, so the HPA can temporarily scale faster than the policies in `behavior` allow.
 - As in Kubernetes, an HPA includes every pod that matches the workload's selector, regardless of the pod's owner. A
   matching pod without a resource request prevents scaling by `Utilization`, even after it completes. Therefore, give
-  Job pods different labels.
+  the pods of Jobs labels that do not match the workload's selector.
 
 """#),
   ManualPage(topic: "scheduler", aliases: [], chapter: "Workloads", title: "Scheduling", text: #"""
@@ -3092,8 +3293,8 @@ A pod that does not fit on any node gets the condition `PodScheduled=False`, wit
 The annotation `keelson.dev/scheduling-verdicts` lists the filter results for up to 50 nodes. The condition and the
 annotation are updated at most once every 10 s. An event is recorded each time the reason changes.
 
-The scheduler retries the pod when a change in the cluster could make it fit. It does not retry periodically. A pod with
-`schedulingGates` is not scheduled until all gates are removed.
+The scheduler retries an unschedulable pod when a change in the cluster could make it fit. It does not retry
+periodically. A pod with `schedulingGates` is not scheduled until all gates are removed.
 
 ## Priority and preemption
 
@@ -3102,22 +3303,22 @@ A pod can preempt pods with lower priority, unless its PriorityClass has `preemp
 1. The scheduler chooses the node whose victims (the pods to evict) have the lowest priority. Among equal nodes, it
    chooses the one with the fewest victims.
 2. The scheduler sets `status.nominatedNodeName` on the pending pod. Only pods with higher priority can then take the
-   freed capacity.
-3. The victims get the `DisruptionTarget` condition and a `Preempted` event, and they terminate with their full grace
-   period.
+   capacity that preemption frees on that node.
+3. The preempted pods get the `DisruptionTarget` condition and a `Preempted` event, and they terminate with their full
+   grace period.
 
 Unlike in Kubernetes, preemption respects PodDisruptionBudgets. If a budget protects the victims, the preempting pod
 stays `Pending` and its `PodScheduled` condition explains why. Only pods in the PriorityClasses
 `system-cluster-critical` and `system-node-critical` can violate a budget.
 
-If only lower-priority pods on a node satisfy the pending pod's required pod affinity, the scheduler preempts no pods on
-that node. The scheduler never evicts pods from one node to make a pod fit on another node.
+The scheduler preempts no pods on a node if evicting all its lower-priority pods would violate the pending pod's
+required pod affinity. The scheduler never evicts pods from one node to make a pod fit on another node.
 
 ## Pod groups (gang scheduling)
 
-Pods in the same namespace that have the following two labels or annotations form a pod group. No pod of the group is
-scheduled until at least `min-available` of its pods fit. The group preempts other pods only if preemption frees enough
-capacity for that minimum. Additional pods of the group are scheduled individually.
+To form a pod group, set the following two keys, as labels or as annotations, on pods in the same namespace. No pod of
+the group is scheduled until at least `min-available` of its pods fit. The group preempts other pods only if preemption
+frees enough capacity for that minimum. Additional pods of the group are scheduled individually.
 
 ```yaml
 pod-group.scheduling.sigs.k8s.io/name: training
@@ -3165,30 +3366,34 @@ keelson scheduler --config scheduler.yaml --endpoints https://127.0.0.1:12379 --
 | `percentageOfNodesToScore` | Percentage of nodes to score, but at least 100 nodes. The default decreases from 50% in small clusters to 10% at 5,000 nodes |
 | `leaderElection`, `clientConnection`, `parallelism`, back-off and profiling settings | Ignored, with a warning |
 
-The scheduler rejects settings that are not in the table, because ignoring them would change pod placement. The error
-gives the line number.
+The scheduler rejects KubeSchedulerConfiguration settings that the preceding table does not list, because ignoring them
+would change pod placement. The error gives the line number.
 
 If you set a bin-packing strategy such as `MostAllocated` for `NodeResourcesFit`, the scheduler disables
-`NodeResourcesBalancedAllocation` and the default topology spread constraints. To keep them, configure them explicitly.
-You can run a second scheduler with no `default-scheduler` profile. It elects its leader separately, so both schedulers
-are active.
+`NodeResourcesBalancedAllocation` and the default topology spread constraints. To keep that plugin or those constraints,
+configure them explicitly.
 
-For many identical pods, the scheduler ignores `percentageOfNodesToScore` and chooses the best of all nodes. The time
-per pod does not grow with the number of nodes. This optimization does not apply if placement depends on other pods, as
-with anti-affinity.
+You can run a second scheduler if none of its profiles is named `default-scheduler`. It elects its leader separately, so
+both schedulers are active.
+
+When the scheduler places many identical pods, it ignores `percentageOfNodesToScore` and chooses the best of all nodes.
+The time per pod does not grow with the number of nodes. This optimization does not apply if placement depends on other
+pods, as with anti-affinity.
 
 ## Limits
 
 - Dynamic resource allocation is not supported: a pod with `resourceClaims` stays `Pending` with an explanatory message.
 - Scheduler extenders and per-node volume limits are not supported.
 - `matchLabelKeys` in a pod affinity term uses the pod's current labels. Unlike Kubernetes, Keelson does not add the
-  label values to the term's `labelSelector`. The selector still matches your manifest, so you can reapply the manifest.
+  label values to the term's `labelSelector`. The stored selector therefore stays the same as in your manifest, so you
+  can reapply the manifest.
 - PodGroup objects and the label `scheduling.x-k8s.io/pod-group` are ignored.
-- The pods of a group are bound to nodes in separate writes. If a node is removed between writes, only part of the group
-  starts. The remaining pods are scheduled when they fit.
+- The scheduler binds each pod of a pod group (gang scheduling) in a separate write. If a node is removed between
+  writes, only part of the group starts. The remaining pods are scheduled when they fit.
 - Two schedulers with different profiles do not coordinate. If both assign a pod to the same node at once and only one
-  pod fits, the node rejects the other.
-- Bin packing can use more nodes if you create pods one at a time, because the scheduler cannot place the largest first.
+  pod fits, the node rejects the pod that does not fit.
+- Bin packing can use more nodes if you create pods one at a time, because the scheduler cannot place the largest pods
+  first.
 
 """#),
   ManualPage(topic: "custom-resources", aliases: ["aggregation"], chapter: "Workloads", title: "Custom resources and API extensions", text: #"""
@@ -3231,8 +3436,8 @@ kubectl get widgets
 keelson store get /registry/shop.example/widgets/ --prefix
 ```
 
-The new kind is available as soon as the first `kubectl apply` returns, without waiting for the CRD's `Established`
-condition.
+You can create objects of the new kind as soon as `kubectl apply` has created the CRD. You do not need to wait for the
+`Established` condition.
 
 ## Supported CRD features
 
@@ -3247,9 +3452,9 @@ condition.
 | `categories` | `kubectl get CATEGORY` includes the kind |
 | `selectableFields` | Enables field selectors, such as `--field-selector spec.color=red` |
 
-A custom resource is deleted with its owner or its namespace. A custom resource can also own any other object. A
-ResourceQuota can limit the number of objects with a key such as `count/widgets.shop.example`. `keelson apply`, `get`,
-`delete` and `why` support custom resources.
+A custom resource is deleted with its owner or its namespace. A custom resource can also own any other object. To limit
+the number of custom resources, add a key such as `count/widgets.shop.example` to a ResourceQuota. The `keelson`
+subcommands `apply`, `get`, `delete` and `why` support custom resources.
 
 ## Versions and conversion webhooks
 
@@ -3258,11 +3463,12 @@ webhook, conversion changes only `apiVersion`, and fields that the storage versi
 
 With `conversion.strategy: Webhook`, the API server calls the webhook whenever the requested version differs from the
 object's stored version. Each call converts up to 100 objects. While the webhook is unavailable, you can still request
-objects in their stored version. You can also delete the CRD, or a namespace that contains its objects.
+objects in their stored version. Deleting the CRD, or a namespace that contains the custom resources, also works without
+the webhook.
 
 To remove a version:
 
-1. Set `storage: true` on a different version.
+1. Set `storage: true` on a version that you are keeping.
 2. Run the commands below, which rewrite every object and remove the old version from `status.storedVersions`.
 3. Remove the old version from `spec.versions`.
 
@@ -3281,18 +3487,19 @@ conflicts with other CRDs.
 
 ## Differences from Kubernetes 1.33
 
-- If any name in a new CRD's `spec.names` is already in use, the CRD does not reserve its other names. If two new CRDs
-  request the same name, the older CRD is established.
-- If the `caBundle` of a conversion webhook contains no valid certificate, the CRD is still established, and only
-  conversions fail. An update that replaces a valid `caBundle` with an invalid one is rejected.
+- Only established CRDs reserve the names in their `spec.names`, so a new CRD with a name conflict does not block other
+  CRDs. If two new CRDs request the same name, only the one that was created first is established.
+- A CRD is established even if the `caBundle` of its conversion webhook contains no valid certificate. Only requests
+  that need a conversion fail. An update that replaces a valid `caBundle` with an invalid one is rejected.
 - You can list and delete objects that are still stored in a removed version. Keelson reads them as if they were stored
   in the current storage version.
-- If an object does not match the schema, server-side apply returns status 400 instead of 500. A protobuf request body
-  fails with status 415.
+- If an object does not match the schema, server-side apply returns status 400, whereas Kubernetes returns 500. A
+  request that sends a custom resource as protobuf fails with status 415.
 - Server-side apply detects conflicts by field path, without version conversion. If a conversion webhook moves a field
   to a different path, conflicts on that field between different versions go undetected.
-- As in Kubernetes 1.34, server-side apply fails with status 422 if a non-nullable field would become null. For example,
-  a map becomes null if you apply `{}` to remove its last entry. Omit the map from the manifest instead.
+- As in Kubernetes 1.34, server-side apply fails with status 422 if a non-nullable field would become null. This
+  happens, for example, if you remove a map's last entry by setting the map to `{}`. Omit the map from the manifest
+  instead.
 - Server-side apply treats a list of objects with `x-kubernetes-list-type: set` as atomic.
 - Watch events are converted separately for each watch. The load on a conversion webhook therefore grows with the number
   of watches on versions other than the storage version.
@@ -3300,8 +3507,8 @@ conflicts with other CRDs.
 ## Extension API servers (API aggregation)
 
 An APIService delegates one version of an API group to your own server. Keelson's API server authenticates and
-authorizes each request, and then proxies it to your extension API server. This includes watches and upgraded
-connections.
+authorizes each request, and then proxies it to your extension API server. Watches and upgraded connections, such as
+WebSockets, are also proxied.
 
 ```yaml
 apiVersion: apiregistration.k8s.io/v1
@@ -3316,10 +3523,10 @@ spec:
   caBundle: LS0tLS1CRUdJTi...
 ```
 
-Requests are sent to a ready endpoint of the Service, or to its `externalName`. In this example, the server's certificate
-must be valid for `sea.kube-system.svc`. The certificate is verified against `caBundle`, or against the system's CAs if
-`caBundle` is not set. Only `insecureSkipTLSVerify: true` disables this verification. For a complete example server, see
-`Tests/EndToEnd/extensions/fish_server.py` in the source repository.
+Requests are sent to a ready endpoint of the Service, or to its `externalName`. Your server's certificate must be valid
+for the Service's DNS name, in this example `sea.kube-system.svc`. The certificate is verified against `caBundle`, or
+against the system's CAs if `caBundle` is not set. Only `insecureSkipTLSVerify: true` disables this verification. For a
+complete example server, see `Tests/EndToEnd/extensions/fish_server.py` in the source repository.
 
 ### Authentication of proxied requests
 
@@ -3333,9 +3540,10 @@ headers, your server must verify the API server's client certificate against the
 | `requestheader-client-ca-file` | The certificate `pki/agent-ca.crt` | `keelson controller-manager --requestheader-client-ca-file` |
 | `requestheader-allowed-names` | `system:auth-proxy` | `keelson controller-manager --requestheader-allowed-names` |
 
-The API server presents the client certificate from `--proxy-client-cert-file` and `--proxy-client-key-file`.
-`keelson up`, `init` and `upgrade` create this certificate as `pki/agents/front-proxy` in the cluster directory. Keelson
-adds CAs and allowed client names to the ConfigMap `extension-apiserver-authentication`, but never removes them. To
+The API server authenticates to your extension API server with the client certificate from `--proxy-client-cert-file`
+and `--proxy-client-key-file`. `keelson up`, `keelson init` and `keelson upgrade` create this certificate as
+`pki/agents/front-proxy` in the cluster directory. The controller manager adds the CAs and names from its
+`--requestheader-*` flags to the ConfigMap `extension-apiserver-authentication`, but never removes old entries. To
 remove old CAs and names, delete the ConfigMap; the controller manager recreates it.
 
 ### Troubleshoot an unavailable APIService
@@ -3358,15 +3566,17 @@ legacy discovery and in `/openapi/v3`.
 
 - A custom resource is rejected if checking its `pattern`, `allOf`, `anyOf` and `oneOf` constraints takes more than 50
   million steps. Running one instruction of a regular expression, or reading one byte of a value, counts as a step.
-- CEL validation is limited to one million rule evaluations for each object. Regular expressions run in linear time.
-- `kubectl get` shows at most 100 additional printer columns. If a row grows to about 16 times the size of its object,
-  the remaining cells are empty. Each JSONPath evaluation step adds one byte to the row's calculated size.
-- If the APIService `v1beta1.metrics.k8s.io` refers to a Service, such as metrics-server, that Service replaces the
-  built-in metrics API. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
+- When the API server validates one object, it evaluates CEL rules at most one million times in total. The time to match
+  a regular expression is linear in the length of the input.
+- `kubectl get` shows at most 100 additional printer columns. The output for one object is limited to about 16 times the
+  object's size in bytes. After the limit is reached, the remaining cells are empty. Each step in evaluating a column's
+  JSONPath also counts as one byte toward the limit.
+- To replace Keelson's built-in metrics API with a server such as metrics-server, set `spec.service` in the APIService
+  `v1beta1.metrics.k8s.io`. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
   APIServices.
 - HorizontalPodAutoscalers do not query extension API servers for custom or external metrics (`keelson help autoscaling`).
 - `/openapi/v2` does not include the APIs of extension API servers.
-- Objects of an extension API server are not deleted when their namespace or owner is deleted.
+- Keelson does not delete the objects that an extension API server stores when their namespace or owner is deleted.
 
 """#),
   ManualPage(topic: "networking", aliases: ["network"], chapter: "Networking", title: "Networking", text: #"""
@@ -3513,8 +3723,6 @@ capability `ipRanges`). For example:
 - The CNI operations CHECK, STATUS and GC are never called. All plugin settings must be in one configuration file.
   Bandwidth annotations are not passed to plugins.
 - Keelson enables `net.ipv4.ip_forward`, and `keelson down` does not disable it.
-- If a firewall drops forwarded packets, as Docker and ufw do, pods can reach only their own host. Allow pod traffic with
-  `iptables -I FORWARD -i vethkp+ -j ACCEPT` and `iptables -I FORWARD -o vethkp+ -j ACCEPT`.
 - `nft flush ruleset` disables masquerading and host ports. It also lets pods with host ports reach the host's loopback
   addresses. The node agent recreates deleted tables within 10 s, but does not revert edits to individual rules.
 - If two nodes share a host and their pods use the same `hostPort`, only one of the pods receives the traffic.
@@ -3530,6 +3738,7 @@ capability `ipRanges`). For example:
 | `load-balancers` | LoadBalancer Services on bare metal or in a cloud |
 | `network-policies` | Restricting which pods can connect to each other |
 | `dual-stack` | IPv4 and IPv6 for pods, Services and DNS |
+| `firewalls` | Running on hosts with Docker, ufw or firewalld |
 | `net` | Troubleshooting a connection with `keelson net check` |
 
 """#),
@@ -3562,7 +3771,8 @@ starts the proxy.
 - Headless and `ExternalName` Services exist only as DNS records. See `keelson help dns`.
 - A Service without a selector uses the EndpointSlices or Endpoints that you create. When you delete a Service, its
   Endpoints object is deleted immediately, regardless of finalizers.
-- The proxy ignores a Service that has the label `service.kubernetes.io/service-proxy-name`.
+- The proxy ignores a Service that has the label `service.kubernetes.io/service-proxy-name` or
+  `service.kubernetes.io/headless`.
 
 For external access, see `keelson help load-balancers` and `keelson help ingress`. For IPv6, see
 `keelson help dual-stack`.
@@ -3613,7 +3823,8 @@ node changes all weights atomically. To shift the weights in automated steps, se
 | `--proxy-mode` | `auto` | `ipvs` if the kernel supports it, otherwise `nftables`; see `keelson help proxy` |
 | `--overlay`, `--pod-routes` | `none`, `true` | Routing to pods on other nodes; see `keelson help networking` |
 | `--sync-period` | 10s | How often to check whether another program changed the rules; Service changes apply without this delay |
-| `--metrics-address` | 127.0.0.1:10249 | Serves `/healthz`, `/metrics` and `/readyz`; `/readyz` succeeds when the rules are synced |
+| `--metrics-address` | 127.0.0.1:10249 | Serves `/healthz`, `/metrics`, `/proxyMode` and `/readyz`; `/readyz` succeeds when the rules are synced |
+| `--healthz-bind-address` | 0.0.0.0:10256 | Serves `/healthz` for external load balancers: status 200 when the rules are synced, otherwise 503 |
 
 To connect to the store, use `--endpoints`, `--cacert`, `--cert` and `--key`, as for `keelson agent`.
 
@@ -3625,6 +3836,18 @@ To connect to the store, use `--endpoints`, `--cacert`, `--cert` and `--key`, as
   increments `keelson_proxy_drift_repairs_total` and records the event `DriftRepaired` on the Node.
 - If the kernel rejects an update, the proxy retries with a backoff of up to 5 s. The Node condition `ServiceProxyReady`
   and the event `ProxyFault` report the error.
+
+### Connection tracking (conntrack)
+
+At startup, the proxy sets these sysctls under `net.netfilter` to kube-proxy's defaults. `keelson down` does not reset
+them.
+
+| Sysctl | Value | Not changed if |
+|---|---|---|
+| `nf_conntrack_max` | 32,768 per CPU, and at least 131,072 | The current value is higher |
+| `nf_conntrack_buckets` | A quarter of that number | The current value is higher |
+| `nf_conntrack_tcp_timeout_established` | 24 hours | You have changed it from the kernel's default |
+| `nf_conntrack_tcp_timeout_close_wait` | 1 hour | You have changed it from the kernel's default |
 
 ### Run the proxy without the store
 
@@ -3798,7 +4021,7 @@ mode, these rules are in the table `keelson-ipvs`.
 - If the proxy runs in a user namespace, recent kernels reject its session affinity rules.
 - The kernel rate-limits ICMP (`net.ipv4.icmp_ratelimit`), so not every rejected datagram produces an ICMP error. A
   process on the node itself gets "Operation not permitted" when its datagram is rejected.
-- Your firewall must allow forwarded pod traffic, because the proxy cannot override another table's drop rules.
+- The proxy cannot override another table's drop rules. For host firewalls, see `keelson help firewalls`.
 
 """#),
   ManualPage(topic: "dns", aliases: [], chapter: "Networking", title: "DNS for Services and pods", text: #"""
@@ -3812,8 +4035,8 @@ dig +short @10.96.0.10 kubernetes.default.svc.cluster.local
 ```
 
 Keelson does not use CoreDNS. Instead, every node runs `keelson dns`, which `keelson up` starts. This DNS server listens
-on UDP and TCP at the tenth address of the Service range, 10.96.0.10. The Service `kube-system/kube-dns` has no pods,
-because each node answers its own pods' queries.
+on 10.96.0.10 (the tenth address of the Service range), over UDP and TCP. The Service `kube-system/kube-dns` has no
+pods, because the DNS server on each node answers the queries from that node's pods.
 
 ## DNS records
 
@@ -3833,9 +4056,10 @@ TTL of 5 s.
 For compatibility with Compose files, an underscore in a Service name is treated as a hyphen: `my_db` resolves to the
 Service `my-db`.
 
-PTR records in `in-addr.arpa` and `ip6.arpa` exist for Services, for the endpoints of headless Services, and for endpoints
-that have a host name. Reverse lookups for IPs in `--cluster-cidr` or `--service-cidr` are never forwarded upstream. A
-Service has records only for its own IP families. See `keelson help dual-stack`.
+PTR records in `in-addr.arpa` and `ip6.arpa` exist for Services, for the endpoints of headless Services, and for
+endpoints that have a host name. Reverse lookups for IPs in the pod range (`--cluster-cidr`) or the Service range
+(`--service-cidr`) are never forwarded upstream. A Service has records only for its own IP families. See
+`keelson help dual-stack`.
 
 ## Pod DNS policy and resolv.conf
 
@@ -3846,56 +4070,57 @@ Service has records only for its own IP families. See `keelson help dual-stack`.
 | `Default`, or `ClusterFirst` with `hostNetwork` | The host's settings |
 | `None` | No settings |
 
-`dnsConfig` adds settings to any of these policies. A pod gets at most three DNS servers, because resolvers ignore the
-rest. Unlike the kubelet, Keelson records no `DNSConfigForming` event when it omits servers.
+A pod's `dnsConfig` adds to the settings of any `dnsPolicy`. A pod gets at most three DNS servers, because resolvers
+ignore the rest. Unlike the kubelet, Keelson records no `DNSConfigForming` event when it omits servers.
 
 ### Server-side search list expansion
 
-To resolve `api.example.com`, a pod first queries `api.example.com.shop.svc.cluster.local`. The DNS server then tries
-the rest of the search list in the pod's resolv.conf, and returns a CNAME to the first match. The pod therefore sends
-one query instead of four.
+To resolve `api.example.com`, a pod in the namespace `shop` first queries `api.example.com.shop.svc.cluster.local`. The
+DNS server then tries the rest of the search list in the pod's resolv.conf, and returns a CNAME to the first match. The
+pod therefore sends one query instead of four.
 
-In the following cases, the server returns NXDOMAIN, and the pod continues through its search list as usual:
+In the following cases, the DNS server does not expand the search list for the pod. It returns NXDOMAIN, and the pod
+tries the remaining search domains itself:
 
-- The pod looks up a name with only one or two labels, such as `db-0.app`. Such a name might belong to a pod or Service,
-  so the server must not answer with a public domain of the same name.
-- The server's lookup in one of the search domains fails or returns no addresses. Resolvers handle this case
-  differently: glibc tries the next domain, but musl stops.
-- The pod queries a record type other than A or AAAA.
-- The server has no access to the pod's resolv.conf. To give it access, pass the node agent's data directory
-  (`keelson agent --dir`) to `keelson dns --agent-dir`.
+- Names with only one or two labels, such as `db-0.app`, are not expanded. Such a name might belong to a pod or Service
+  that is temporarily absent, and expansion could return the address of an internet host with the same name.
+- Expansion stops if the lookup in one of the search domains fails or returns no addresses. The pod's resolver then
+  decides whether to try the next domain: glibc does, but musl does not.
+- Queries for record types other than A and AAAA are not expanded.
+- Queries are not expanded if the DNS server cannot read the pod's resolv.conf. To give the server access, pass the node
+  agent's data directory (`keelson agent --dir`) to `keelson dns --agent-dir`.
 
 ## Upstream DNS servers
 
 Queries for names outside the cluster are forwarded to the servers that you list in the `--forward` flag of
 `keelson dns`. Without that flag, the servers come from the `--resolv-conf` file (default `/etc/resolv.conf`). Changes
-to that file take effect within 2 s. With `keelson up`, all nodes send upstream queries from the host's network
-namespace (`--upstream-netns`), so they can use the host's systemd-resolved.
+to that file take effect within 2 s. `keelson up` sets `--upstream-netns` so that all nodes send upstream queries from
+the host's network namespace, where they can reach the host's systemd-resolved.
 
 - Up to three upstream servers are tried in order. The timeout is 1 s per server, and 3 s for the last one.
 - An upstream server that does not respond is moved to the end of the list for 30 s.
-- If an upstream server forwards queries back to the cluster DNS server, Keelson skips that server for 30 s and logs
-  `forwarding loop`.
+- If an upstream server forwards queries back to the cluster DNS server, Keelson skips the upstream server for 30 s and
+  logs `forwarding loop`.
 - If there is no route to any upstream server, the client receives SERVFAIL immediately.
 - Positive and negative responses are cached for their TTL, up to 30 s. The cache uses about 16 MiB at most.
-- Up to 1,000 distinct queries can wait for upstream servers at once. Each client can have up to 500 queries waiting.
-  Additional queries receive SERVFAIL.
-- The cluster DNS server answers only the nodes, the local host and clients in `--cluster-cidr`. Other clients receive
-  REFUSED, unless you list them in `--allow`.
+- Up to 1,000 queries can be waiting for an upstream response at the same time; identical queries count as one. Each
+  client can have up to 500 queries waiting. Additional queries receive SERVFAIL.
+- The cluster DNS server answers queries only from nodes, the local host and the pod range (`--cluster-cidr`). Other
+  clients receive REFUSED, unless you pass their CIDR ranges to `keelson dns --allow`.
 
 ## DNS during a control plane outage
 
 If the store (Keelson's equivalent of etcd) is unavailable, the DNS server continues to serve its last known records.
-The server saves the records in `--data-dir` within about 5 s of each change, and loads them at startup. If neither the
-store nor saved records are available, queries for cluster names receive SERVFAIL. Unlike NXDOMAIN, SERVFAIL does not
-imply that a name was deleted.
+The server saves the records to disk (`keelson dns --data-dir`) within about 5 s of each change, and loads them at
+startup. If neither the store nor saved records are available, queries for cluster names receive SERVFAIL. Unlike
+NXDOMAIN, SERVFAIL does not imply that a name was deleted.
 
 ## Troubleshoot DNS: logs and metrics
 
-`--log-level debug` logs every query. The DNS server serves `/readyz` and `/metrics` at `--metrics-address` (default
-127.0.0.1:9153). The metrics are `coredns_dns_requests_total`, `coredns_dns_responses_total`,
-`coredns_dns_request_duration_seconds`, `coredns_cache_*`, `coredns_forward_*`, `keelson_dns_forward_failures_total` and
-`keelson_dns_services`.
+To log every query, pass `--log-level debug` to `keelson dns`. The DNS server serves `/readyz` and `/metrics` at
+`--metrics-address` (default 127.0.0.1:9153). The metrics are `coredns_dns_requests_total`,
+`coredns_dns_responses_total`, `coredns_dns_request_duration_seconds`, `coredns_cache_*`, `coredns_forward_*`,
+`keelson_dns_forward_failures_total` and `keelson_dns_services`.
 
 To test name resolution from inside a pod, run `keelson net check POD NAME`.
 
@@ -3905,10 +4130,11 @@ To test name resolution from inside a pod, run `keelson net check POD NAME`.
   upstream server.
 - DNSSEC records are passed through but not validated.
 - Clients must query the server over IPv4. Upstream servers can have IPv6 addresses, except link-local addresses.
-- Server-side search list expansion ignores a container's `LOCALDOMAIN` variable, and any resolv.conf that is mounted
-  over the pod's file. Use `dnsConfig` instead.
-- A fully qualified name that ends in the pod's first search domain is also expanded with the search list. For example,
-  `dig api.example.com.shop.svc.cluster.local` in a pod of the namespace `shop` returns a CNAME to `api.example.com`.
+- Server-side search list expansion ignores a container's `LOCALDOMAIN` variable, and any volume mounted at
+  `/etc/resolv.conf`. Set search domains in the pod's `dnsConfig` instead.
+- If a name ends in the pod's first search domain, the DNS server tries the other search domains even if the name is
+  fully qualified. For example, `dig api.example.com.shop.svc.cluster.local` in a pod of the namespace `shop` returns a
+  CNAME to `api.example.com`.
 - If another DNS server on the host listens on 0.0.0.0:53, Keelson cannot serve DNS over TCP and logs a warning that
   contains `UDP only`. TCP queries go to the other server. If the other server is dnsmasq, set its option
   `bind-interfaces`.
@@ -3930,8 +4156,8 @@ keelson why ingress/web          # troubleshoot the Ingress
 ```
 
 Nodes serve Ingresses on ports 80 and 443, over IPv4 and IPv6. A node's Service proxy (`keelson proxy`) runs haproxy
-only while the node has an Ingress to serve. To enable Ingress in a new cluster, you can also pass `--ingress` to
-`keelson init`.
+only while the node has an Ingress to serve. Both `keelson up` and `keelson init` accept `--ingress`, which enables the
+ingress controller.
 
 ## TLS certificates
 
@@ -3941,14 +4167,15 @@ kubectl create ingress web-tls --rule 'secure.example/*=web:80,tls=web'
 ```
 
 The server name that the client sends (SNI) selects the certificate. A `tls` entry without `hosts` applies to all hosts
-in the rules of its Ingress. If no certificate matches the server name, Keelson uses the certificate of an Ingress that
-specifies no hosts. If there is no such Ingress, Keelson uses an untrusted default certificate.
+in the rules of its Ingress. If no certificate matches the server name, Keelson uses a `tls` entry without `hosts` from
+an Ingress that has a rule without a host, or no rules. If there is no such entry, Keelson uses an untrusted default
+certificate.
 
 ## Ingress classes and node selection
 
 Keelson serves an Ingress only if the `spec.controller` of its IngressClass is `keelson.dev/ingress`. An Ingress selects
-its class with `ingressClassName` or the annotation `kubernetes.io/ingress.class`. Without either, the default class
-applies.
+its class with `ingressClassName` or the annotation `kubernetes.io/ingress.class`. An Ingress that selects no class uses
+the default IngressClass.
 
 `keelson up --ingress` creates the IngressClass `keelson`, and marks it as the default if no other class exists. The
 flag's value selects the nodes that serve Ingresses: `all`, or a label selector such as `edge=true`. `--ingress off`
@@ -3962,8 +4189,8 @@ deletes the class.
 
 ## Annotations of other ingress controllers
 
-Keelson recognizes the annotations of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress,
-Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers, and handles them as follows:
+Keelson recognizes the annotations of ingress-nginx, F5 NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium,
+Higress, Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers, and handles them as follows:
 
 | Annotation | Effect |
 |---|---|
@@ -3971,9 +4198,9 @@ Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers, and handles
 | `force-ssl-redirect`, `ssl-redirect` with `tls`, `allow-http: "false"`, and equivalents | HTTP is redirected to HTTPS |
 | Any other annotation | Ignored, and reported in an event |
 
-Keelson cannot enforce another controller's access restrictions, so it does not serve an Ingress with such an
-annotation. The annotation is reported in a kubectl warning, in an event and by `keelson why`. If a backend Service has
-such an annotation, rules that use the Service return 503.
+Keelson does not serve an Ingress that has another controller's annotation for restricting access, because Keelson
+cannot enforce the restriction. The annotation is reported in a kubectl warning, in an event and by `keelson why`. If a
+backend Service has such an annotation, rules that use the Service return 503.
 
 ## Request routing
 
@@ -3986,38 +4213,40 @@ is selected, and `Exact` takes precedence over `Prefix`.
 | `Exact` | `/docs`, `/docs?page=2` | `/docs/` |
 | `Prefix`, `ImplementationSpecific` | `/docs`, `/docs/`, `/docs/a` | `/docsets`, `/Docs` |
 
-- A request that matches no rule is sent to a `defaultBackend`. If several Ingresses have one, Keelson prefers an
-  Ingress that lists the request's host, then one without hosts, then the oldest. Without a default backend, the
-  response is 404.
+- A request that matches no rule is sent to a `defaultBackend`. If several Ingresses have a default backend, Keelson
+  prefers an Ingress that lists the request's host, then an Ingress without hosts. In a tie, the oldest Ingress is used.
+  Without a default backend, the response is 404.
 - If the backend has no endpoints, the response is 503.
 - Paths are matched and forwarded without URL decoding. A request with a `.` or `..` path segment is rejected with 400.
 - If Keelson does not support a rule (for example, its Ingress has an authentication annotation), requests for the
-  rule's path receive 503. This includes requests that write the path with URL encoding or repeated slashes, such as
-  `//%61dmin` for `/admin`.
+  rule's path receive 503. So do requests for the same path with URL encoding or repeated slashes, such as `//%61dmin`
+  for `/admin`.
 - Requests are distributed round-robin across the ready endpoints. If a connection fails, the next endpoint is tried.
 - Keelson sets `X-Forwarded-For`, `X-Forwarded-Host`, `X-Forwarded-Port`, `X-Forwarded-Proto` and `X-Real-IP`, and
   overwrites any values that the client sent.
-- Clients can use HTTP/2 and WebSocket. Requests to endpoints use HTTP/1.1. For HTTP/2, set the Service port's
-  `appProtocol` to `kubernetes.io/h2c` or `grpc`.
+- Clients can use HTTP/2 and WebSocket. Requests are forwarded to endpoints over HTTP/1.1 by default. To forward them
+  over HTTP/2, set the Service port's `appProtocol` to `kubernetes.io/h2c` or `grpc`.
 - Connections to endpoints never use TLS, because an Ingress specifies no CA for verifying endpoints.
 
 ## Ingress and network policies
 
 The source IP of an Ingress request to a pod is the IP of the node that received the request. If the pod runs on that
-same node, the source IP is 169.254.1.1 instead. A network policy must therefore allow traffic from the nodes. For a
-cluster created with `keelson up`, use
+same node, the source IP is 169.254.1.1, the pod's default gateway. A network policy must therefore allow traffic from
+the nodes. For a cluster created with `keelson up`, allow the default node address ranges with
 `from: [{ipBlock: {cidr: 10.243.0.0/24}}, {ipBlock: {cidr: "fd00:10:243::/64"}}]`.
 
-If a policy blocks the nodes, clients receive 503. To find that policy, run `keelson net check NODE_ADDRESS svc/web`.
+If a network policy blocks traffic from the nodes to the backend pods, clients receive 503. To find that policy, run
+`keelson net check NODE_ADDRESS svc/NAME` with a node's IP address and the name of the backend Service.
 
 ## Configuration reloads
 
 Endpoint changes do not restart haproxy. When you delete a pod, Keelson stops the pod only after haproxy has removed its
 endpoint. Changes to rules or certificates start a new haproxy process, which takes over the listening sockets.
 
-After a reload, the old haproxy process continues to serve its WebSocket connections. It accepts one more request on
-each keep-alive connection, passes that request to the new haproxy process, and then closes the connection. The haproxy
-processes keep running even if `keelson proxy` or the store (Keelson's equivalent of etcd) is unavailable.
+After a new haproxy process takes over (a reload), the old process continues to serve its WebSocket connections. It
+accepts one more request on each keep-alive connection, passes that request to the new haproxy process, and then closes
+the connection. The haproxy processes keep running even if `keelson proxy` or the store (Keelson's equivalent of etcd)
+is unavailable.
 
 ## Troubleshoot an Ingress
 
@@ -4040,7 +4269,7 @@ The haproxy configuration files and the admin socket, `admin.sock`, are in `/run
 - URL rewrites, password authentication, session affinity, access logs and the PROXY protocol are not supported.
 - Keelson does not check the host names or expiration dates of certificates.
 - Any user who can create Ingresses in any namespace can add paths to any host.
-- If a pod's `hostPort` is a port that haproxy listens on, traffic to that port goes to the pod, not to haproxy.
+- If a pod's `hostPort` and haproxy use the same port on a node, traffic to that port goes to the pod, not to haproxy.
 - The idle timeout is 75 s between requests, 5 minutes during a request, and one hour for a WebSocket connection.
 - If more than 64 old haproxy processes still have open connections after reloads, the oldest is killed.
 - Before you downgrade to a release without Ingress support, run `keelson up --ingress off`.
@@ -4071,9 +4300,9 @@ networks ignore these announcements. For cloud nodes, see "Cloud load balancers"
 `192.0.2.16/28,2001:db8::100/120`. Choose addresses on a subnet that the nodes are connected to, outside of any DHCP
 range. For a single-host cluster, choose addresses on the host's LAN to make Services reachable from that LAN.
 
-The controller manager allocates the IPs. `keelson up` saves the pool setting. Hosts that join the cluster use the pool
-that you passed to `keelson init`. To change the pool, run `keelson up --load-balancer-pool` on each control plane host.
-A Service keeps its IP even if you remove that IP from the pool.
+The controller manager allocates the IPs. `keelson up` saves `--load-balancer-pool` for later runs. Hosts that join the
+cluster use the pool that you passed to `keelson init`. To change the pool, run `keelson up --load-balancer-pool` on
+each control plane host. A Service keeps its IP even if you remove that IP from the pool.
 
 Node IPs are never allocated. IPs that end in `.0` or `.255` are allocated only if a Service requests them.
 
@@ -4088,17 +4317,19 @@ Node IPs are never allocated. IPs that end in `.0` or `.255` are allocated only 
 | `healthCheckNodePort` | With `externalTrafficPolicy: Local`, each node returns HTTP 200 on this port if it has a ready endpoint, and 503 otherwise |
 
 A Service without a `loadBalancerClass` uses the provider (your program for cloud load balancers), if one is configured.
-Otherwise, the Service uses the address pool. A Service keeps an IP or a cloud load balancer that it already has. If
-neither a pool nor a provider is configured, Keelson ignores the Service, so that another controller can handle it.
+Otherwise, the Service uses the address pool. A Service that already has a pool IP or a cloud load balancer does not
+switch to the other kind. If neither a pool nor a provider is configured, Keelson ignores the Service, so that another
+controller can handle it.
 
-The Service condition `LoadBalancerReady` shows the announcing node, or the reason why the load balancer is not ready.
+The Service condition `LoadBalancerReady` shows which node announces the IP, or the reason why the load balancer is not
+ready.
 
 ## High availability and failover
 
 Keelson assigns an ordered list of up to three nodes to each IP, and saves the list in the store (its equivalent of
 etcd). The Service proxy on the first listed node announces the IP. The other nodes are standbys. All listed nodes
-exchange eight heartbeats per second as multicast Ethernet frames (EtherType 0x88B5), so you do not need to open a
-firewall port.
+exchange eight heartbeats per second. The heartbeats are multicast Ethernet frames (EtherType 0x88B5), not IP packets,
+so they need no open firewall port.
 
 To prevent a node from announcing IPs, label the node `node.kubernetes.io/exclude-from-external-load-balancers`. A
 cordoned node still announces IPs.
@@ -4122,20 +4353,19 @@ keelson init --overlay vxlan --load-balancer-provider /usr/local/bin/balancer
 ```
 
 The elected controller manager runs your provider program for each `LoadBalancer` Service whose `loadBalancerClass` is
-unset or `keelson.dev/cloud`. If the class is unset and the Service already has an IP from the address pool, the Service
-keeps that IP.
+unset or `keelson.dev/cloud`. A Service with no class that already has a pool IP keeps that IP instead.
 
 | Invocation | Required behavior | Standard output |
 |---|---|---|
 | `PROGRAM ensure NAME` | Create the load balancer if it does not exist, and update it to match the input | `{"ingress": [{"ip": "198.51.100.7"}]}` |
 | `PROGRAM delete NAME` | Delete the load balancer; succeed if it does not exist | None |
 
-`NAME` is `keelson-` followed by the UID of the Service. An `ingress` entry can have a `hostname` instead of an `ip`. By
-default, connections from pods to the `ip` go directly to the Service's endpoints. To send them through the load
-balancer, add `"ipMode": "Proxy"` to the entry.
+The provider's `NAME` argument is `keelson-` followed by the UID of the Service. An `ingress` entry in the provider's
+output can have a `hostname` instead of an `ip`. By default, connections from pods to the `ip` go directly to the
+Service's endpoints. To send them through the load balancer, add `"ipMode": "Proxy"` to the entry.
 
-`ensure` receives the following JSON on standard input. The JSON also contains `loadBalancerIP`,
-`loadBalancerSourceRanges` and `healthCheckNodePort` if the Service sets them.
+When called with `ensure`, the provider receives the following JSON on standard input. The JSON also contains
+`loadBalancerIP`, `loadBalancerSourceRanges` and `healthCheckNodePort` if the Service sets them.
 
 ```json
 {"service": "default/web", "annotations": {}, "ipFamilies": ["IPv4"],
@@ -4144,32 +4374,31 @@ balancer, add `"ipMode": "Proxy"` to the entry.
  "nodes": [{"name": "n1", "providerID": "", "addresses": ["10.0.0.1"]}]}
 ```
 
-Configure the load balancer to forward each `port` to its `nodePort` on the nodes. Add health checks, because `nodes`
-includes nodes that are not ready. The list omits only nodes with the label
-`node.kubernetes.io/exclude-from-external-load-balancers`. Treat the annotations as untrusted input, because any user
-who can edit the Service can set them.
+Configure the load balancer to forward each `port` in the provider's JSON input to the corresponding `nodePort` on the
+nodes. Add health checks, because the input's `nodes` list includes nodes that are not ready. The list omits only nodes
+with the label `node.kubernetes.io/exclude-from-external-load-balancers`. Treat the annotations as untrusted input,
+because any user who can edit the Service can set them.
 
 ### Retries and timeouts
 
-- The provider runs once each time its JSON input changes. Calls for the same load balancer never overlap. Keelson
-  does not detect changes that you make directly in the cloud.
-- A nonzero exit code is a failure. The last line of standard error appears in an Event and in `keelson why service/web`.
-- A failed call is retried with a backoff from 1 s to 5 minutes. If the load balancer has no address yet, the provider
-  should fail so that Keelson retries.
-- The provider is killed after `--load-balancer-timeout` (default 60s), or when the controller manager that started it
-  exits.
+- Your provider program runs once each time the JSON input for a load balancer changes. Calls for the same load balancer
+  never overlap. Keelson does not detect changes that you make directly in the cloud.
+- A call fails if your provider program exits with a nonzero code. The last line of the program's standard error appears
+  in an Event and in the output of `keelson why` for the Service.
+- Keelson retries a failed call to your provider program with a backoff from 1 s to 5 minutes. If the load balancer has
+  no address yet, the program should exit with a nonzero code so that Keelson retries.
+- Your provider program is killed after the controller manager's `--load-balancer-timeout` (default 60s), or when that
+  controller manager exits.
 
 ### Crash recovery and cleanup
 
-The controller manager records each call to the provider in the store before making the call. If a newly elected
+Before the controller manager calls your provider program, it records the call in the store. If a newly elected
 controller manager finds an unfinished call, it waits for that call's timeout. It then runs the provider with the
 current desired state.
 
-A controller manager crash can duplicate or leak a load balancer in only two cases:
-
-- Your provider program times out, but the cloud completes the requested operation later.
-- The controller manager hangs for longer than `--load-balancer-timeout`, so your provider program keeps running past
-  its timeout.
+A controller manager crash can leave a duplicate or orphaned cloud load balancer in only two cases. In the first, your
+provider program times out, but the cloud completes the requested operation later. In the second, the controller manager
+hangs for longer than `--load-balancer-timeout`, so your provider program keeps running past its timeout.
 
 The finalizer `keelson.dev/load-balancer` delays the deletion of a Service until its load balancer is deleted. Keelson
 deletes the load balancer even if you remove the finalizer. Delete all Services that have cloud load balancers before
@@ -4179,17 +4408,18 @@ you remove the provider or the cluster.
 
 These limits apply to IPs from the address pool.
 
-- All traffic for one IP enters the cluster through one node. A failover to another node breaks existing connections.
-  A failover also occurs if that node's Service proxy is slow to restart.
-- A pool IP is not assigned to a network interface, so neither `ping` nor the node's own ports work on that IP. Test the
-  IP with `arping`.
+- All traffic for one IP enters the cluster through one node. A failover to another node breaks existing connections. A
+  failover also occurs if a restart of the Service proxy interrupts the node's heartbeats for 0.75 s.
+- A pool IP is not assigned to a network interface, so it does not answer `ping`, and services on the host, such as SSH,
+  are not reachable at that IP. Test the IP with `arping`.
 - Two Services cannot share an IP. Keelson does not check whether a machine outside the cluster already uses the IP.
 - If an IP has only one standby node, and the active and standby nodes can reach the store but not each other, both
   announce the IP.
-- If an IP's active node and one of its two standby nodes fail at the same time, failover takes up to 10 s.
-- MetalLB annotations are ignored. Use `loadBalancerIP` instead.
+- If the node that announces an IP and one of that IP's two standby nodes fail at the same time, failover takes up to
+  10 s.
+- MetalLB annotations are ignored. To request a specific IP, set the Service's `spec.loadBalancerIP`.
 - When `keelson up` runs several nodes on one host, the first node uses the host's network namespace. That node's
-  Service proxy handles all traffic to pool IPs that passes through the host, including its Linux bridge. With
+  Service proxy handles all traffic to pool IPs that passes through the host or the host's Linux bridge. With
   `externalTrafficPolicy: Local`, other machines can therefore connect only if the first node has an endpoint.
 - BGP is not supported. An IP outside the nodes' subnets is not announced. To use that IP, route it to a node.
 
@@ -4319,8 +4549,8 @@ kubectl get service web -o jsonpath='{.spec.clusterIPs}'
 | Nodes created by `keelson up` | fd00:10:243::/64 | `--node-cidr IPV4,IPV6` | Node `InternalIP`, Pod `status.hostIPs` |
 
 A host that runs `keelson init` or `keelson join` must have its own IPv6 address. In every pod, the default IPv6 gateway
-is fe80::1. Traffic that leaves the cluster is masqueraded with the host's address. The downward API provides
-`status.podIPs` and `status.hostIPs` as comma-separated lists.
+is fe80::1. IPv6 traffic from pods to destinations outside the cluster is masqueraded with the host's IPv6 address. The
+downward API provides `status.podIPs` and `status.hostIPs` as comma-separated lists.
 
 ## IP families of a Service
 
@@ -4345,7 +4575,8 @@ Setting `SingleStack` releases that IP.
 
 Run `keelson down`, then `keelson up --dual-stack`. Pods restart with both addresses. Existing Services, including
 `PreferDualStack` Services, stay IPv4-only until you edit their `ipFamilyPolicy` or `ipFamilies`. A Node's
-`spec.podCIDRs` is immutable, so Keelson records the node's new pod CIDRs in the annotation `keelson.dev/pod-cidr`.
+`spec.podCIDRs` is immutable, so Keelson records the node's IPv4 and IPv6 pod CIDRs in the Node annotation
+`keelson.dev/pod-cidr`.
 
 ## Manual configuration
 
@@ -4357,24 +4588,116 @@ If you start the components yourself, set these flags in the form `IPV4,IPV6`:
 | `keelson agent` | `--address`, `--pod-cidr`, `--cluster-cidr`, `--service-cidr` |
 | `keelson proxy`, `keelson dns` | `--node-ip`, `--cluster-cidr`, `--service-cidr` |
 
-The controller manager writes the IPv6 Service range to the ServiceCIDR object `kubernetes`. API servers and
-`keelson apply` read the range from that object. Changing `--service-cidr` later does not update the object. To change
-the range:
+The controller manager writes the IPv6 range from its `--service-cidr` flag to the ServiceCIDR object `kubernetes`. API
+servers and `keelson apply` read the range from that object. Changing the flag later does not update the object. To
+change the range:
 
 1. Remove the IPv6 addresses from all Services.
-2. Restart the components with the new range in `--service-cidr`.
+2. Restart `keelson controller-manager`, `keelson agent`, `keelson proxy` and `keelson dns` with the new range in
+   `--service-cidr`.
 3. Run `kubectl delete servicecidr kubernetes`.
 
 ## Limits
 
 - IPv6-only and IPv6-primary clusters are not supported.
-- You cannot turn off dual-stack with `keelson up`. With `keelson init`, you can enable dual-stack only when you create
-  the cluster.
+- Once dual-stack is enabled, you cannot disable it: `keelson up --dual-stack=false` fails. With `keelson init`, you can
+  enable dual-stack only when you create the cluster.
 - Probes, VXLAN tunnels between nodes, the API server's `proxy` subresource, and the `kubernetes` and `kube-dns`
   Services always use IPv4.
 - Host ports are not reachable on ::1.
-- Keelson enables IPv6 forwarding and never disables it. If an interface accepts router advertisements, Keelson sets
-  `accept_ra=2` to preserve that behavior.
+- Keelson enables IPv6 forwarding and never disables it. If a host interface accepts router advertisements, Keelson sets
+  `accept_ra=2` so that the interface still accepts them with forwarding enabled.
+
+"""#),
+  ManualPage(topic: "firewalls", aliases: ["firewall", "firewalld", "iptables", "ufw"], chapter: "Networking", title: "Host firewalls", text: #"""
+# Host firewalls
+
+Keelson works on hosts that run Docker, ufw or firewalld. `keelson up`, `keelson init` and `keelson join` add rules for
+the cluster's traffic to the host's firewall, and print what they allowed. `keelson down` and `keelson reset` remove the
+rules.
+
+```sh
+keelson doctor                      # show the allowed traffic, and test the pod network
+iptables -S KEELSON-FORWARD         # with Docker or ufw
+nft list chain inet firewalld KEELSON-FORWARD
+keelson up --firewall-rules off     # remove the rules, and manage the firewall yourself
+```
+
+## Allowed traffic
+
+| From | To | Chain |
+|---|---|---|
+| Pods | Other pods, and addresses outside the host | `KEELSON-FORWARD` |
+| The cluster's other hosts | Pods | `KEELSON-FORWARD` |
+| Any address | NodePort and LoadBalancer Services, and the `hostPort` of a pod | `KEELSON-FORWARD`; with IPVS also `KEELSON-SERVICES` |
+| Pods | Cluster IPs, cluster DNS, the API server, TCP port 10250, and the ports of enabled add-ons | `KEELSON-INPUT` |
+| The cluster's other hosts | The cluster's ports (`keelson help hosts`) | `KEELSON-INPUT` |
+| Any address, while a join token is valid | TCP port 6444 of control plane hosts | `KEELSON-INPUT` |
+| This host | Pods, cluster IPs, and the cluster's ports on other hosts | `KEELSON-OUTPUT` |
+
+**NodePort and LoadBalancer Services and host ports are reachable through the firewall**, as with kube-proxy. To restrict
+the clients of a LoadBalancer Service, set `loadBalancerSourceRanges`. NetworkPolicies apply to all traffic that these
+rules allow.
+
+All other ports that the firewall blocks stay closed, both to other machines and to pods. Open these ports yourself if
+you need them, for example with `ufw allow 6443/tcp` or `firewall-cmd --permanent --add-port=6443/tcp`:
+
+- TCP port 6443, to use kubectl from a machine outside the cluster.
+- TCP ports 80 and 443, to serve Ingresses.
+- The ports of pods that use `hostNetwork`, and the `healthCheckNodePort` of a Service.
+
+A host is allowed as soon as it joins, until it is removed. To close port 6444 before the join tokens expire, delete
+them with `keelson token delete`.
+
+## How the rules are added
+
+| Firewall | Location of the rules | Precedence |
+|---|---|---|
+| Docker, ufw and other users of iptables or iptables-legacy | The `filter` table, in each built-in chain that drops packets by default | Rules in `DOCKER-USER`, rules from `ufw deny` and `ufw route deny`, and your other rules apply first. Only `KEELSON-SERVICES` precedes ufw's rules. |
+| firewalld | The nftables table `inet firewalld` | Keelson's rules apply before zones and policies. |
+
+Keelson changes no configuration file, and adds nothing on a host without a firewall. If a firewall is reloaded or is
+enabled later, the cluster supervisor adds the rules again within about one second, or within 10 seconds with
+iptables-legacy. Until then, new connections can fail. `logs/supervise.log` records each update.
+
+## Manage the firewall yourself
+
+With `--firewall-rules off`, Keelson adds no rules. Each host saves this flag, and a host that joins inherits it from the
+control plane host. You must then allow the traffic in the table above. Do the same if your firewall is an nftables
+ruleset of your own, such as `/etc/nftables.conf`, because Keelson does not change such rulesets. These rules are enough
+for a single-host cluster with the default address ranges:
+
+```text
+# in the forward chain
+iifname { "vethkp*", "keelson0" } accept
+ct state established,related accept
+ct status dnat accept
+# in the input chain
+ct state established,related accept
+iifname { "vethkp*", "keelson0" } ip daddr 10.96.0.0/16 accept
+iifname { "vethkp*", "keelson0" } tcp dport { 6443, 10250 } accept
+iifname "keelson0" ip saddr 10.243.0.0/24 accept
+```
+
+## Pod network check
+
+Before `keelson up`, `keelson init` and `keelson join` report success, they create two temporary network namespaces that
+are connected like pods. These test pods need no image. Each one connects to the other, to the cluster DNS server, and
+to the Service `kubernetes`. If a connection fails for 20 seconds, the command fails and names the connection. The
+cluster keeps running, so fix the cause and run `keelson up`.
+
+## Limits
+
+- firewalld 2.2 and later can prevent other programs from changing its table. Keelson then prints a warning. Set
+  `NftablesTableOwner=no` in `/etc/firewalld/firewalld.conf`, and restart firewalld.
+- A Service whose endpoint is a port of the host makes that port reachable through the Service, even if the firewall
+  blocks the port.
+- If the firewall blocks outgoing connections, allow TCP port 6444 to the control plane host before `keelson join`.
+- With `--overlay none`, packets from the pods of other hosts are recognized by their source address. For IPv6, the whole
+  subnet of the hosts can reach pods.
+- The pod network check does not test connections to the pods of other hosts, and is skipped with CNI plugins. Use
+  `keelson net check` for those.
+- Components that you start manually (`keelson help manual-setup`) add no firewall rules.
 
 """#),
   ManualPage(topic: "net", aliases: ["net-check"], chapter: "Networking", title: "Troubleshoot network connectivity", text: #"""
@@ -4458,7 +4781,7 @@ use only the TLS and authentication settings that you pass as flags.
 | Anyone who can create a pod can become root on a node | Set a Pod Security level on each namespace: `keelson help pod-security` |
 | Pods with the image `none` run on the host without a container. They run as the same user as the node agent (Keelson's kubelet) | `keelson up --agent-flag host-processes=off` |
 | If you are not root or runc is missing, `keelson up` runs all pods on the host without containers | Install runc, run as root, and pass `--runtime containers` |
-| Containers have no seccomp or AppArmor profile | Set `seccompProfile`: `keelson help containers` |
+| Containers have no seccomp profile | Set `seccompProfile`: `keelson help containers` |
 | Every pod can connect to every other pod | Create NetworkPolicies: `keelson help network-policies` |
 | The store's files, including Secrets, are not encrypted | `keelson help encryption` |
 | There is no audit log | `keelson help audit` |
@@ -4491,7 +4814,7 @@ cluster has five trust domains. A certificate is accepted only in its own domain
 | `client-ca` | The store's client port | API servers, controller managers, schedulers, the administrator |
 | `node-ca` | The store's port for nodes; the bootstrap server, which handles `keelson join` | Node agents, service proxies, DNS servers, host agents (`keeper`) |
 | `api-ca` | API servers | Users, nodes and controllers; pods use service account tokens instead |
-| `agent-ca` | Node agents | API servers, which also present certificates from this CA to extension API servers |
+| `agent-ca` | Node agents | API servers, which also present certificates from this CA to extension API servers; other clients use tokens |
 
 In a cluster created with `--pki simple`, one CA signs all certificates, and servers distinguish clients by the
 certificate's subject.
@@ -4499,8 +4822,8 @@ certificate's subject.
 ## Ports and firewall rules
 
 A cluster created with `keelson up` listens on loopback and on the local bridge `keelson0`, so pods can reach it but
-other machines cannot. The store uses ports from 12379 upward, and each node agent (Keelson's kubelet) chooses an unused
-port. A cluster created with `keelson init` listens on each host's address, on these ports:
+other machines cannot. The store uses ports from 12379 upward, and each node agent (Keelson's kubelet) uses port
+10250. A cluster created with `keelson init` listens on each host's address, on these ports:
 
 | Port | Server | Authentication | Allow from |
 |---|---|---|---|
@@ -4510,13 +4833,16 @@ port. A cluster created with `keelson init` listens on each host's address, on t
 | TCP 2381 | Store, port for nodes | `node-ca` certificate | All hosts |
 | TCP 6444 | Bootstrap server | Join token or host certificate | All hosts, and hosts that will join |
 | UDP 6444 | Failover of the API's virtual IP (`--api-address`) | The shared key `pki/cluster.key` | Control plane hosts |
-| TCP 10250 | Node agent: logs, exec, metrics | The API server's `agent-ca` certificate | Control plane hosts |
+| TCP 10250 | Node agent: logs, exec, metrics | `agent-ca` certificate or token (`keelson help kubelet-api`) | Control plane hosts, and pods that collect metrics |
 | UDP 8472 | VXLAN, with `--overlay vxlan` | **None** | Nodes only |
+| TCP 10256 | Health of the service proxy; `keelson up` also opens this port on all addresses | **None** | External load balancers |
 | TCP 10249, 9153 | Metrics of the service proxy and DNS server | **None** | Monitoring only |
 
 In every cluster, the controller manager and the scheduler serve metrics on 127.0.0.1 without authentication. NodePort
 Services, Ingresses and add-ons open additional ports. With the `monitoring` add-on, every pod, and anyone logged in to
 a cluster host, can read all metrics without credentials.
+
+On a host with iptables, ufw or firewalld, Keelson adds rules for the cluster's own traffic (`keelson help firewalls`).
 
 ## Impact of a compromise
 
@@ -4556,8 +4882,7 @@ Report vulnerabilities privately to the maintainers of the Keelson repository.
 
 ## Limits
 
-- Containers share the node's kernel. There is no sandboxed container runtime, and the number of processes in a pod is
-  not limited.
+- Containers share the node's kernel. There is no sandboxed container runtime.
 - There is no cluster-wide default Pod Security level. Label every new namespace.
 - The service account signing key and `pki/cluster.key` are not rotated automatically.
 
@@ -4597,21 +4922,22 @@ kubectl -n shop create rolebinding ada --clusterrole=edit --user=ada
 | `admin` | Everything in `edit`; manage Roles and RoleBindings |
 
 The roles `view`, `edit` and `admin` cannot change the namespace's labels, ResourceQuota or LimitRange. Create one
-RoleBinding for each person. You can also bind a group with `--group=shop`. However, groups are listed in the user's
-certificate, so you cannot remove a user from a group before the certificate expires.
+RoleBinding for each person. You can also bind a group with `--group=shop`. However, a user's groups are listed in the
+user's certificate, so the user stays in those groups until the certificate expires.
 
 ## 2. Set the Pod Security level
 
 **Do not skip this step.** By default, anyone who can create a pod can run commands as root on a node. For example, the
-pod can use a privileged container, or the image `none`, which runs directly on the host.
+pod can use a privileged container, or the special image name `none`, which makes Keelson run the command on the host
+without a container.
 
 ```sh
 kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline
 ```
 
 The level `baseline` accepts ordinary pods unchanged. For the stricter level `restricted`, see
-`keelson help pod-security`. With either level, the team's pods do not start on nodes with `--runtime process`, which
-has no container isolation.
+`keelson help pod-security`. With either level, the team's pods do not start on nodes that were started with
+`--runtime process`, because those nodes run pods directly on the host by default.
 
 ## 3. Set resource limits with a ResourceQuota and a LimitRange
 
@@ -4693,7 +5019,7 @@ kubectl wait csr/ada --for=jsonpath='{.status.certificate}'
 kubectl get csr ada -o jsonpath='{.status.certificate}' | base64 -d > ada.crt
 ```
 
-A cluster created with `--pki simple` does not sign certificate requests. Instead, use OIDC
+A cluster created with `keelson up --pki simple` does not sign CertificateSigningRequests. Instead, use OIDC
 (`keelson help authentication`) or a service account token (see "Create a token for CI or other automation").
 
 ## 6. Write the user's kubeconfig
@@ -4709,8 +5035,8 @@ kubectl --kubeconfig=ada.yaml config use-context shop
 
 The user needs only the file `ada.yaml`. It contains the private key, so send it over a secure channel.
 
-The API server of a cluster created with `keelson up` is not reachable from other machines. Users on other machines need
-a tunnel, such as `ssh -N -L 6443:127.0.0.1:6443 HOST`. A cluster created with `keelson init` is reachable directly.
+Other machines can reach the API server directly if you created the cluster with `keelson init`. If you used
+`keelson up`, users on other machines need a tunnel, such as `ssh -N -L 6443:127.0.0.1:6443 HOST`.
 
 ## 7. Verify the permissions
 
@@ -4728,7 +5054,7 @@ To check permissions without the user's kubeconfig, run `kubectl auth can-i --li
 ## Create a token for CI or other automation
 
 For automation, use a service account token instead of a certificate. Deleting the service account invalidates its
-tokens. These commands use `$SERVER` and `ca.crt` from "6. Write the user's kubeconfig".
+tokens. The following commands use the variable `$SERVER` and the file `ca.crt` from step 6.
 
 ```sh
 kubectl -n shop create serviceaccount ci
@@ -4761,9 +5087,9 @@ objects, run `kubectl delete namespace shop`.
 
 - The roles `edit` and `admin` can change or delete the NetworkPolicies. To prevent that, bind a custom Role without
   `networkpolicies` instead.
-- Some permissions in one namespace affect other namespaces. An Ingress can add paths to any host name, and a Service
-  with `externalIPs` can intercept traffic to those addresses. Restrict both with an admission policy
-  (`keelson help admission`).
+- Some permissions in one namespace affect other namespaces. An Ingress can add paths to a host name that another team
+  uses, and a Service can intercept traffic to any address that it lists in `externalIPs`. Restrict both with an
+  admission policy (`keelson help admission`).
 - Team members can use kubectl, `keelson logs` and `keelson exec`, with `KUBECONFIG` set to their kubeconfig.
   The `keelson` subcommands `apply`, `get`, `delete` and `why` are for administrators. They connect directly to the
   store with the administrator's certificate, bypassing RBAC.
@@ -4820,12 +5146,12 @@ kubectl --user=ada auth whoami
 |---|---|---|
 | `kube-apiserver-client` | Client certificates, except for the group `system:masters` and the users `kube-apiserver-kubelet-client` and `system:auth-proxy` | `api-ca` |
 | `kube-apiserver-client-kubelet` | Client certificates for `/O=system:nodes/CN=system:node:NAME`, without subject alternative names | `api-ca` |
-| `kubelet-serving` | Server certificates for `/O=system:nodes/CN=system:node:NAME`, with host names or IP addresses, but not wildcards or another node's name | `agent-ca` |
+| `kubelet-serving` | Server certificates for `/O=system:nodes/CN=system:node:NAME`, with host names or IP addresses, but not wildcards, another node's name, or the names and addresses of the `kubernetes` Service | `agent-ca` |
 
 If the signer does not allow the requested certificate, the CSR gets the condition `Failed` with an explanation. Keelson
-does not sign CSRs for other signers. Approving a CSR requires the RBAC verb `approve` on the resource `signers`. Adding
-a certificate to a CSR requires the verb `sign`. Issued, denied and failed CSRs are deleted after one hour, and other
-CSRs after one day.
+signs CSRs only for the three signers in the table above. Approving a CSR requires the RBAC verb `approve` on the
+resource `signers`. Adding a certificate to a CSR requires the verb `sign`. Issued, denied and failed CSRs are deleted
+after one hour, and other CSRs after one day.
 
 To automatically approve nodes' requests to renew their client certificates, create this binding:
 
@@ -4847,8 +5173,8 @@ Keelson denies the request if a Node with the requested name exists. To replace 
 | `--cluster-signing-duration` | Maximum validity (default 8760h); a certificate never expires later than its CA |
 
 Never sign CSRs with a CA that the store trusts. The store grants access based on a certificate's organization (O), so a
-CSR with `O=root` would give full access to the store. The controller manager connects to the store with the certificate
-in `--cert`, and refuses to sign CSRs with that certificate's CA.
+CSR with `O=root` would give full access to the store. The controller manager refuses to sign CSRs with the CA that
+issued its own client certificate for the store (`keelson controller-manager --cert`).
 
 ## Single sign-on with OpenID Connect (OIDC)
 
@@ -4874,7 +5200,7 @@ kubectl --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --token="$ID_TOKE
 | `--oidc-groups-prefix` | Prefix for group names | None |
 | `--oidc-required-claim NAME=VALUE` | A claim that every token must contain; can be repeated | |
 
-Always set a groups prefix. Without one, the issuer can put users in the group `system:masters`.
+Always set `--oidc-groups-prefix`. Without a prefix, the issuer can put users in the group `system:masters`.
 
 The API server fetches the issuer's keys at startup and every minute. A token signed with an unknown key also triggers a
 fetch, at most every 2 seconds. A new key is therefore accepted immediately, and a removed key is accepted for at most
@@ -4894,27 +5220,28 @@ kubectl -n kube-system create secret generic bootstrap-token-abc123 --type=boots
   --from-literal=usage-bootstrap-authentication=true --from-literal=expiration=2030-01-01T00:00:00Z
 ```
 
-The token `abc123.0123456789abcdef` is valid until its `expiration` time, or until you delete the Secret. A client that
-uses the token belongs to the group `system:bootstrappers`. To add groups, list them in the Secret's key
-`auth-extra-groups`. Their names must start with `system:bootstrappers:`. Secrets of expired tokens are not deleted
-automatically.
+The Secret in this example defines the token `abc123.0123456789abcdef`. The token is valid until the `expiration` time,
+or until you delete the Secret. A client that uses the token belongs to the group `system:bootstrappers`. To add groups,
+list them in the Secret's key `auth-extra-groups`. These group names must start with `system:bootstrappers:`. Secrets of
+expired tokens are not deleted automatically.
 
 ## Delegated authentication and authorization
 
 With the ClusterRole `system:auth-delegator`, your own server can delegate authentication and authorization to the
 cluster. A TokenReview returns the user for any of the token types on this page. A SubjectAccessReview checks whether
-that user may perform an action. OIDC ID tokens and bootstrap tokens are valid only for the audiences in the API
-server's `--api-audiences`.
+that user may perform an action. If a TokenReview specifies audiences for an OIDC ID token or a bootstrap token, at
+least one must be in the API server's `--api-audiences`.
 
 ## Limits
 
 - Certificates cannot be revoked. Use short validity periods, and delete a user's RBAC bindings to remove access.
 - Unlike kubelets, Keelson's node agents do not use CSRs. Their certificates are renewed automatically (`keelson help pki`).
-- The API server accepts a malformed CSR, but no certificate is issued.
+- You can create a CSR object that contains a malformed request, but no certificate is issued for it.
 - The controller manager reads the signing CA files only at startup.
 - Only one OIDC issuer is supported. An ID token can be at most 256 KiB. The API server follows the issuer's redirects
   only to https URLs.
-- `--authentication-config`, distributed claims and RSA keys shorter than 2,048 bits are not supported.
+- The kube-apiserver flag `--authentication-config` is not supported. For OIDC, Keelson supports neither distributed
+  claims nor RSA keys shorter than 2,048 bits.
 - Authentication webhooks, authorization webhooks and authenticating proxies in front of the API server are not supported.
 
 """#),
@@ -4947,7 +5274,7 @@ domains, and each rejects certificates from the other four. Connections use mutu
 | `client-ca` | The store's client port | API servers, controller managers, schedulers and administrators |
 | `node-ca` | The store's port for nodes | Node agents, service proxies and DNS servers. These clients always get the store permissions of a node (`keelson help roles`), regardless of the certificate's subject. |
 | `api-ca` | API servers | Users, nodes and controller managers. Pods use tokens instead. |
-| `agent-ca` | Node agents and extension API servers | API servers |
+| `agent-ca` | Node agents and extension API servers | API servers. Pods use tokens instead (`keelson help kubelet-api`). |
 
 ## Certificate renewal
 
@@ -5061,30 +5388,28 @@ kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline pod-sec
 | `warn` | The client gets a warning | The client gets a warning |
 | `audit` | The audit event gets the annotation `pod-security.kubernetes.io/audit-violations` | The same as for a pod |
 
-Each label accepts `privileged`, `baseline` or `restricted`. If there is no `warn` label, the `enforce` level also
-produces warnings.
+The labels `enforce`, `warn` and `audit` each accept `privileged`, `baseline` or `restricted`. If there is no `warn`
+label, the `enforce` level also produces warnings.
 
-The labels `enforce-version`, `warn-version` and `audit-version` pin a level to its definition in a Kubernetes version,
-such as `v1.25`. The default, `latest`, uses the definition in Kubernetes 1.33. With `v1.34` or later, `baseline` also
-forbids the field `host` in probes and lifecycle hooks. Invalid label values are rejected.
+The namespace labels `enforce-version`, `warn-version` and `audit-version` (prefix `pod-security.kubernetes.io/`) pin a
+level to its definition in a Kubernetes version, such as `v1.25`. The default, `latest`, uses the definition in
+Kubernetes 1.33. If the label's value is `v1.34` or later, `baseline` also forbids the field `host` in probes and
+lifecycle hooks. Invalid label values are rejected.
 
 ## Levels
 
-The level `privileged` allows everything. The level `baseline` forbids:
+The level `privileged` allows everything. The level `baseline` has these rules:
 
-- privileged containers, and pods that run directly on the host (see "Host processes");
-- host namespaces, host ports and `hostPath` volumes;
-- adding capabilities other than the 13 that the Kubernetes baseline standard allows;
-- `Unconfined` seccomp or AppArmor profiles, and an unmasked `/proc`;
-- custom SELinux users and roles, and nonstandard SELinux types;
-- unsafe sysctls.
+- Pods must not have privileged containers or run directly on the host (see "Host processes").
+- Pods must not use host namespaces, host ports or `hostPath` volumes.
+- Containers may add only the 13 capabilities that the Kubernetes baseline standard allows.
+- Pods must not use an `Unconfined` seccomp or AppArmor profile, or an unmasked `/proc`.
+- Pods must not set a custom SELinux user or role, or a nonstandard SELinux type.
+- Pods must not set unsafe sysctls.
 
-The level `restricted` adds these rules:
-
-- Volumes must be of type `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `image`, `persistentVolumeClaim`,
-  `projected` or `secret`.
-- Containers must not run as user ID 0.
-- Containers may add only the capability `NET_BIND_SERVICE`.
+The level `restricted` includes all `baseline` rules. In addition, volumes must be of type `configMap`, `csi`,
+`downwardAPI`, `emptyDir`, `ephemeral`, `image`, `persistentVolumeClaim`, `projected` or `secret`. Containers must not
+run as user ID 0, and may add only the capability `NET_BIND_SERVICE`.
 
 With `restricted`, each container also needs the following settings. `runAsNonRoot` and `seccompProfile` can also be set
 once for the whole pod.
@@ -5108,7 +5433,7 @@ of the node agent (Keelson's kubelet), so only the level `privileged` allows it.
 | Is scheduled on a node that runs all pods as host processes (`--runtime process`) | The pod does not start, and shows `CreateContainerConfigError` |
 
 The node agent's flag `--host-processes=off` forbids host processes on that node in all namespaces, and stops any that
-are already running. Static pods are exempt.
+are already running. The flag does not affect static pods.
 
 ```sh
 keelson up --agent-flag host-processes=off    # this host; with keelson init, also every host that joins
@@ -5116,8 +5441,8 @@ keelson up --agent-flag host-processes=off    # this host; with keelson init, al
 
 ## When pods are checked
 
-A pod is checked when a client, a controller or `keelson apply` creates it. It is checked again when an image changes or
-an ephemeral container is added (`kubectl debug`).
+A pod is checked when a client, a controller or `keelson apply` creates it. It is checked again when one of its
+container images changes or an ephemeral container is added (`kubectl debug`).
 
 Changing a namespace to a stricter level does not stop running pods. The API server checks up to 3,000 existing pods in
 the namespace, and returns warnings for those that violate the new level.
@@ -5132,8 +5457,8 @@ the namespace, and returns warnings for those that violate the new level.
 # Admission policies and webhooks
 
 Admission control lets you reject or modify objects before they are stored. A ValidatingAdmissionPolicy checks objects
-with Common Expression Language (CEL) expressions and needs no server. An admission webhook is your own HTTPS server, and
-can also modify objects. Both follow Kubernetes 1.33.
+with Common Expression Language (CEL) expressions and needs no server. An admission webhook is your own HTTPS server,
+and can also modify objects. Policies and webhooks work as in Kubernetes 1.33, except as noted on this page.
 
 This policy limits Deployments to five replicas in namespaces with the label `stage=test`:
 
@@ -5162,23 +5487,23 @@ kubectl label namespace default stage=test
 kubectl create deployment web --image=nginx --replicas=6     # fails: at most 5 replicas, not 6
 ```
 
-A policy has no effect until a binding refers to it. To apply the policy to `kubectl scale`, also list the subresource
-`deployments/scale` in the policy's rules.
+A policy has no effect until a binding refers to it. To apply a policy for Deployments to `kubectl scale`, also list the
+subresource `deployments/scale` in the policy's rules.
 
 ## Order of admission steps
 
-1. The object's name, UID and default values are set. A pod also gets its service account token volume, default resource
-   limits and priority.
+1. The object's name, UID and default values are set. A pod also gets its priority, its default resource limits, and the
+   volume for its service account token.
 2. Mutating webhooks are called one at a time, sorted by the names of their configurations. If a webhook modifies the
-   object, the values from step 1, such as defaults, are filled in again. A webhook with `reinvocationPolicy: IfNeeded`
-   is called again if the object changed after its first call.
+   object, the values from step 1 (such as the name, UID and defaults) are filled in again. A webhook with
+   `reinvocationPolicy: IfNeeded` is called again if the object changed after its first call.
 3. The object is validated.
 4. Validating admission policies are evaluated.
 5. Validating webhooks are called in parallel.
 6. ResourceQuota usage is updated, and the object is stored.
 
-These steps run for each write attempt. If a patch conflicts with another client's write, the patch is retried and the
-steps run again. Dry-run requests also call webhooks, with `dryRun: true`.
+All admission steps run for each attempt to write an object. If a patch conflicts with another client's write, the patch
+is retried and the steps run again. Dry-run requests also call webhooks, with `dryRun: true`.
 
 ## Matching requests
 
@@ -5192,11 +5517,11 @@ Policies and webhooks match requests in the same way.
 | `exec`, `attach`, `portforward`, `proxy` | The operation `CONNECT` and the connection's options |
 
 The resource `*` excludes subresources, and `*/*` includes them. With the default `matchPolicy: Equivalent`, a rule also
-matches requests for other API versions of the resource. The webhook receives the object in the version that its rule
-specifies. The `matchConditions` of webhooks and policies are CEL expressions.
+matches requests for other API versions of the resource. The object is converted to the API version in the matching rule
+before it is sent to a webhook. The `matchConditions` of webhooks and policies are CEL expressions.
 
-Requests for webhook configurations, policies and policy bindings are exempt from all policies and webhooks. Access
-reviews and TokenReviews are exempt from policies.
+Requests for webhook configurations, policies and policy bindings are exempt from all policies and webhooks.
+TokenReviews and access reviews, such as SubjectAccessReviews, are exempt from policies only.
 
 ## Validating admission policies
 
@@ -5212,7 +5537,8 @@ reviews and TokenReviews are exempt from policies.
 | `authorizer` | RBAC checks, such as `authorizer.group('').resource('pods').namespace('a').check('create').allowed()` |
 
 `matchConditions` cannot use `variables`, and a `messageExpression` cannot use `authorizer`. The CEL cost limit is
-1,000,000 for each expression and 10,000,000 for all expressions of a binding. Each `authorizer` check costs 350,000.
+1,000,000 for each expression. The total for a policy's expressions is limited to 10,000,000 for each binding. Each
+`authorizer` check costs 350,000.
 
 ### Validation actions
 
@@ -5222,12 +5548,13 @@ reviews and TokenReviews are exempt from policies.
 | `Warn` | The client gets a warning for each failure |
 | `Audit` | The first failed validation of each binding is recorded in the audit log |
 
-An error in evaluating an expression counts as a failed validation, unless the policy has `failurePolicy: Ignore`. If no
-object matches the binding's `paramRef`, the request is rejected, unless the binding has
-`parameterNotFoundAction: Allow`. `auditAnnotations` are written to the audit log with the key `POLICY/KEY`.
+If a policy's CEL expression causes a runtime error, the validation fails, unless the policy has
+`failurePolicy: Ignore`. If no object matches the binding's `paramRef`, the request is rejected, unless the binding has
+`parameterNotFoundAction: Allow`. Each entry in a policy's `auditAnnotations` is written to the audit log as
+`POLICY/KEY`: the policy's name, then the entry's `key`.
 
-A policy whose expressions do not compile is rejected. The controller manager also type-checks the expressions against
-the built-in kinds in the policy's rules, and reports problems as warnings in `status.typeChecking`.
+You cannot create or update a policy if its expressions do not compile. The controller manager also type-checks the
+expressions against the built-in kinds in the policy's rules, and reports problems as warnings in `status.typeChecking`.
 
 ## Admission webhooks
 
@@ -5261,11 +5588,15 @@ base64 -w0 tls.crt
 ### Connections and TLS
 
 - The API server resolves a webhook's `url` with the host's DNS resolver, not with cluster DNS.
-- For a `service`, the API server connects to a ready endpoint of the Service, or to its `externalName`. The API server's
-  host therefore needs a route to the pods. The webhook's certificate must be valid for `NAME.NAMESPACE.svc`.
-- The certificate is verified against `caBundle`, or against the system's CAs if `caBundle` is not set.
-- The API server uses persistent HTTP/1.1 connections and sends no client certificate. Responses can be up to 16 MiB.
-- The AdmissionReview version is `v1` or `v1beta1`, whichever is listed first in `admissionReviewVersions`.
+- If a webhook specifies `clientConfig.service`, the API server connects to a ready endpoint of that Service, or to the
+  Service's `externalName`. The API server's host therefore needs a route to the pods. The webhook's certificate must be
+  valid for `NAME.NAMESPACE.svc`.
+- The API server verifies the webhook's certificate against `caBundle`, or against the system's CAs if `caBundle` is not
+  set.
+- The API server uses persistent HTTP/1.1 connections and sends no client certificate. A webhook's response can be up to
+  16 MiB.
+- The API server sends an AdmissionReview of version `v1` or `v1beta1`, whichever comes first in the webhook's
+  `admissionReviewVersions`.
 
 ### Troubleshoot a failing webhook
 
@@ -5282,25 +5613,26 @@ keelson delete mutatingwebhookconfiguration injector
 ## Admission for controllers and `keelson apply`
 
 Unlike in Kubernetes, the controller manager, the scheduler, `keelson apply` and `keelson delete` write directly to the
-store. Admission control still applies to these clients.
+store. Admission control still applies to these direct writes.
 
 Controllers, the scheduler, `keelson apply` and `keelson delete` evaluate admission policies themselves, so policies are
 enforced even when no API server is running. These evaluations are not recorded in the audit log, and controllers
 discard any warnings. A controller or command asks an API server to run admission in these cases:
 
-- The request matches a webhook's rules.
-- The request matches a policy that uses the CEL variable `authorizer`.
-- A controller's request matches a policy with parameters (`paramKind`), and objects of that kind are not in the
-  controller's cache.
+- The controller or command makes a write that matches a webhook's rules.
+- The controller or command makes a write that matches a policy with the CEL variable `authorizer`.
+- A controller makes a write that matches a policy with parameters, and the controller does not cache objects of the
+  policy's `paramKind`.
 
-In these cases, the API server only runs admission, and the controller or command then writes the object to the store.
-The write fails if the controller manager loses leadership while it waits for the API server.
+When a controller or command asks an API server to run admission, the API server does not store the object. The
+controller or command writes the object to the store afterward. The write fails if the controller manager loses
+leadership while it waits for the API server.
 
 Webhooks also apply to objects that controllers create, such as a ReplicaSet's pods. If a webhook rejects one of those
 pods, `kubectl describe replicaset` shows the reason.
 
 If no API server is available, writes that match a webhook fail, even with `failurePolicy: Ignore`. Controllers and
-commands can still make writes that need no API server for admission.
+commands can still make writes that match no webhook, unless a matching policy needs an API server (see the list above).
 
 | Client | User name in the admission request |
 |---|---|
@@ -5309,19 +5641,21 @@ commands can still make writes that need no API server for admission.
 | The scheduler | `system:kube-scheduler` |
 | `keelson apply`, `keelson delete` | `kubernetes-admin` |
 
-`keelson up` configures the API server addresses for controllers, the scheduler and commands. If you start them
-manually, pass `--master`, `--api-cacert`, `--api-cert` and `--api-key`. The `--api-cert` certificate needs the common
-name `system:kube-controller-manager` or `system:kube-scheduler`, or the organization `system:masters`.
+In a cluster created with `keelson up`, controllers, the scheduler and commands find the API servers automatically.
+Otherwise, give each of these programs the flags `--master`, `--api-cacert`, `--api-cert` and `--api-key`. The
+`--api-cert` certificate needs the common name `system:kube-controller-manager` or `system:kube-scheduler`, or the
+organization `system:masters`.
 
 ## Limits
 
 - Unlike in Kubernetes, the object's UID and generated name are set before mutating webhooks run. A webhook can still
   change `name` or `generateName`.
-- Webhooks receive Events from API clients and nodes, but not from controllers.
+- Keelson's built-in controllers write Event objects directly to the store without calling webhooks. Webhooks are called
+  for Events that API clients and nodes create.
 - `keelson apply` validates all manifests before it writes any of them, but calls webhooks only when it writes each
   object. A webhook can therefore reject a manifest after earlier manifests have been applied.
 - If a webhook matches `customresourcedefinitions/status`, a new CustomResourceDefinition is not usable immediately. The
-  controller manager sets its `Established` condition shortly after the create request returns.
+  controller manager sets the definition's `Established` condition shortly after the create request returns.
 - `/metrics` has no per-webhook metrics.
 - MutatingAdmissionPolicy, which is an alpha feature in Kubernetes 1.33, is not supported.
 - CEL expressions are not type-checked against the schemas of custom resources.
@@ -5348,7 +5682,7 @@ rules:
 - level: Metadata
 ```
 
-Then pass the policy file to the API servers:
+Then pass `policy.yaml` to the API servers:
 
 ```sh
 keelson up --apiserver-flag audit-policy-file=policy.yaml --apiserver-flag audit-log-path=/var/log/keelson/audit.log \
@@ -5367,7 +5701,8 @@ keelson up --apiserver-flag audit-policy-file=policy.yaml --apiserver-flag audit
 
 The first rule that matches a request sets its audit level. A request that matches no rule is not logged. A rule can
 match on `users`, `userGroups`, `verbs`, `namespaces`, `resources` and `nonResourceURLs`. Rules match the authenticated
-user, not an impersonated user. The event records an impersonated user in the field `impersonatedUser`.
+user, not an impersonated user. If a request uses impersonation, its audit event records the impersonated user in the
+field `impersonatedUser`.
 
 | Level | Content of the event |
 |---|---|
@@ -5376,8 +5711,8 @@ user, not an impersonated user. The event records an impersonated user in the fi
 | `Request` | Metadata and the request body, converted to JSON |
 | `RequestResponse` | Metadata and both bodies. Streamed responses, responses from extension API servers and responses over 8 MiB are omitted |
 
-The levels `Request` and `RequestResponse` log the contents of Secrets and tokens. To prevent this, make the first rule
-match Secrets and tokens, with `level: Metadata`.
+The levels `Request` and `RequestResponse` log the contents of Secrets and tokens. To prevent this, add a first rule
+with `level: Metadata` that matches `secrets`, `serviceaccounts/token` and `tokenreviews`.
 
 | Stage | Logged when |
 |---|---|
@@ -5393,8 +5728,9 @@ header in the request.
 - Requests do not wait for audit events to be written. Events are lost if the disk is full, or if 64 MiB of events are
   waiting to be written. The API server then logs a warning and increments the metric `apiserver_audit_error_total`.
 - If an API server is killed, events that it has not yet written are lost.
-- Only requests to an API server are logged. Controllers, node agents and `keelson apply` write directly to the store,
-  so their changes are not logged.
+- Only requests to an API server are logged. Unlike in Kubernetes, the built-in controllers and node agents write
+  directly to the store. Their changes are not logged, nor are changes made with `keelson apply`, which also writes
+  directly to the store.
 - The audit webhook backend is not supported.
 
 """#),
@@ -5439,7 +5775,8 @@ disable encryption or to rotate the key, edit the key file and restart the membe
 | Rotate the key | The new key on the first line, the old key on the second | Delete the old key from the file |
 | Disable encryption | `none` on the first line, the key on the second | Remove `--encryption-key-file` |
 
-`keelson store snapshot restore` also accepts `--encryption-key-file`, so restored data is never written to disk unencrypted.
+If you pass `--encryption-key-file` to `keelson store snapshot restore`, the restored data is never written to disk
+unencrypted.
 
 ## Threat model
 
@@ -5464,8 +5801,8 @@ modified, the member rejects it as corrupted.
 # Store users and passwords
 
 You can require the store's clients to log in with a password, and limit each user to certain keys. The store implements
-etcd's users, roles and tokens, so these commands work with both `keelson store` and `etcdctl`. For users of the
-Kubernetes API, see `keelson help authentication` instead.
+etcd's users, roles and tokens, so the `user`, `role` and `auth` subcommands work with both `keelson store` and
+`etcdctl`. For users of the Kubernetes API, see `keelson help authentication` instead.
 
 ```sh
 keelson store user add root                      # prompts for the password
@@ -5493,18 +5830,17 @@ included in snapshots and in imports from etcd.
 | Compact, snapshot, hash, defragment, or change members, alarms, users or roles | The role `root` |
 | `/health`, `/metrics`, `/version`, or list members | None |
 
-Every member applies a permission change at the same position in the Raft log. Unlike etcd, the store also cancels an
-open watch if the user loses read permission or the user's token is invalidated.
+Unlike etcd, the store cancels an open watch if the user loses read permission or the user's token is invalidated.
 
 ## Combine users with client certificates
 
-With `--client-cert-auth`, a client that sends no token is authenticated as the user in its certificate's common name
-(CN). This also applies to JSON requests over HTTP (etcd's gRPC gateway). It does not apply to certificates with
-`O=node`, or to clients of the store's port for nodes (`--listen-node-urls`).
+With `keelson store serve --client-cert-auth`, if a client sends no token, the store uses the common name (CN) of the
+client's certificate as the user name. This also applies to JSON requests over HTTP (etcd's gRPC gateway). The CN is not
+used as a user name for certificates with `O=node`, or for clients of the store's port for nodes (`--listen-node-urls`).
 
 Certificate roles grant access to keys based on the client certificate (`keelson help roles`). Certificate roles still
-apply after `auth enable`, so the components of a `keelson up` cluster keep their access. The following table shows a
-client's permissions for each organization (O) in its certificate, with and without a login token:
+apply after `auth enable`, so the components of a `keelson up` cluster keep their access. A client's permissions depend
+on the organization (O) in its certificate, and on whether it sends an authentication token:
 
 | Certificate's O | Without a token | With a token |
 |---|---|---|
@@ -5513,9 +5849,8 @@ client's permissions for each organization (O) in its certificate, with and with
 | Any other value, or no certificate | The permissions of the user in the CN; no access if there is no such user | The user's permissions |
 
 If Keelson's controllers use the store, give them client certificates and matching certificate roles before you run
-`auth enable` (`keelson help manual-setup`). Otherwise, the controllers would lose access. To prevent this,
-`auth enable` fails if the store has no certificate roles but contains the controllers' data (keys under both
-`/election/` and `/registry/`).
+`auth enable` (`keelson help manual-setup`). Otherwise, the controllers would lose access. As a safeguard, `auth enable`
+requires certificate roles if the store contains the controllers' data (keys under both `/election/` and `/registry/`).
 
 ## Authentication tokens
 
@@ -5525,16 +5860,17 @@ If Keelson's controllers use the store, give them client certificates and matchi
 | `--auth-token-ttl` | `300` | Seconds after which an unused simple token expires; each member counts separately |
 | `--bcrypt-cost` | `10` | Cost of password hashes; each increment doubles the time to check a password |
 
-A token is valid on every member, even after a restart. Use the same `--auth-token`, `--auth-token-ttl` and
-`--bcrypt-cost` on all members, and keep the members' clocks synchronized.
+A token is valid on every member, even after a restart. Pass the same `--auth-token`, `--auth-token-ttl` and
+`--bcrypt-cost` to `keelson store serve` on all members, and keep the members' clocks synchronized.
 
-A token becomes invalid when the user's password changes, the user is deleted, or authentication is disabled. Role changes do
-not invalidate it. An open stream is not closed when its token expires.
+A token becomes invalid when the user's password changes, the user is deleted, or authentication is disabled. Role
+changes do not invalidate it. An open gRPC stream, such as a watch, stays open when its token expires.
 
-The supported JWT signing methods are `RS`, `PS`, `ES` and `HS`, each with 256, 384 or 512 (such as `RS256`), and
-`EdDSA`. If `--auth-token` has a `pub-key` but no `priv-key`, the store accepts tokens from an external issuer and
-issues none itself. External tokens need the JWT claims `username` and `revision`. Set `revision` to the authentication
-revision that `auth status` shows. The store rejects a token if the user's password was set after that revision.
+The supported JWT signing methods are `RS256`, `PS256`, `ES256`, `HS256`, their 384 and 512 variants, and `EdDSA`. If
+you set `pub-key` but not `priv-key` in `keelson store serve --auth-token`, the store accepts tokens from an external
+issuer and issues none itself. External tokens need the JWT claims `username` and `revision`. Set `revision` to the
+authentication revision that `auth status` shows. The store rejects a token if the user's password was set at a later
+revision than the token's `revision` claim.
 
 Password checks do not delay other requests. If 1,024 logins are already queued, further logins fail with
 `too many requests`.
@@ -5542,32 +5878,34 @@ Password checks do not delay other requests. If 1,024 logins are already queued,
 ## Upgrade
 
 Users and passwords require version 4 of the store's data format. `keelson version --store-format` prints the version
-that a binary supports. Start every member at least once with a release that supports version 4. Until then, changes to
-users and roles fail with `etcdserver: not capable`. Once you have created a user or role, older releases cannot open
-the data directories.
+that a binary supports. Start every member at least once with a release that supports version 4. Until all members have
+run such a release, changes to users and roles fail with `etcdserver: not capable`. Once you have created a user or
+role, older releases cannot open the data directories.
 
 ## Limits
 
 - A password can be at most 72 bytes long. A user or role name can be at most 1,024 bytes long.
 - If you lose the passwords of all users with the role `root`, use a client certificate with `O=root` to set a new
   password. This works only if the store has certificate roles, which grant access by certificate
-  (`keelson help roles`). If certificate roles were never configured, define them in a file and restart the store with
-  `--certificate-roles FILE`.
+  (`keelson help roles`). If certificate roles were never configured, define the roles in a file and restart the store
+  with `--certificate-roles FILE`.
 
 """#),
   ManualPage(topic: "roles", aliases: [], chapter: "Security", title: "Certificate roles", text: #"""
 # Certificate roles
 
 Certificate roles control which keys of the store a client may read and write, based on its TLS client certificate. The
-certificate's common name (CN) is the user, and its organization (O) is the role. `O=root` is the administrator.
+certificate's common name (CN) is the user, and its organization (O) is the role. A certificate with `O=root` has full
+access.
 
 ```sh
 keelson store certificate-roles get > roles.json     # then edit roles.json
 keelson store certificate-roles apply roles.json
 ```
 
-`apply` replaces all roles, so it removes any role that the file omits. Always start from the output of `get`. To set
-the initial roles of a new cluster, pass `--certificate-roles FILE` to `keelson store serve`.
+`keelson store certificate-roles apply FILE` replaces all roles, so it removes any role that `FILE` omits. Always create
+`FILE` by editing the output of `keelson store certificate-roles get`. To set the initial roles of a new cluster, pass
+`--certificate-roles FILE` to `keelson store serve`.
 
 If the store has neither certificate roles nor password authentication, every client may read and write every key. Once
 certificate roles exist, a client must either present a certificate whose organization is the name of a role, or
@@ -5586,16 +5924,16 @@ Each role has a name and a list of permissions:
   {"grants": "/nodes/{cn}/grants", "access": "read"}]}]}
 ```
 
-`{cn}` is replaced with the common name of the client's certificate.
+In a permission, the store replaces `{cn}` with the common name of the client's certificate.
 
-A `grants` permission gives read access to individual keys. The client can read a key while a matching marker key
-exists. The marker key's name is the `grants` prefix followed by the readable key's name. For example, the marker key
-`/nodes/n1/grants/registry/secrets/ns/db` lets the node n1 read `/registry/secrets/ns/db`. If the marker key is deleted,
-the store cancels open watches that depend on it.
+A permission with the field `grants` gives read access to individual keys. The client can read a key while a matching
+marker key exists. The marker key's name is the value of `grants` followed by the readable key's name. For example, the
+marker key `/nodes/n1/grants/registry/secrets/ns/db` lets the node n1 read `/registry/secrets/ns/db`. If the marker key
+is deleted, the store cancels open watches that depend on it.
 
-The controller manager gives a node read access to individual objects by creating keys under `/nodes/NODE/grants`. A
-node can read a ConfigMap or Secret only while one of the node's pods references that object. However, the public
-ConfigMap `kube-root-ca.crt` stays readable until the node or the namespace is deleted.
+The controller manager gives a node read access to individual objects by creating a marker key for each object under
+`/nodes/NODE/grants`. A node can read a ConfigMap or Secret only while one of the node's pods references that object.
+However, the public ConfigMap `kube-root-ca.crt` stays readable until the node or the namespace is deleted.
 
 Every store member checks permissions for every key and key range in a request. The checks cover both branches of a
 transaction, previous values (`prev_kv`), leases and watches.
@@ -5603,23 +5941,28 @@ transaction, previous values (`prev_kv`), leases and watches.
 ## Add a role for your own reconciler
 
 `keelson certs issue NAME --desired PREFIX --actual PREFIX` adds the role `reconciler:NAME` and issues a certificate for
-it (`keelson help own-reconcilers`). `keelson up`, `keelson store up` and upgrades preserve the roles that you have
-added. To revoke a reconciler's access, remove its role from `roles.json` and run `certificate-roles apply`.
+it. The role can read the keys under the `--desired` prefix, and read and write those under the `--actual` prefix
+(`keelson help own-reconcilers`). `keelson up`, `keelson store up` and upgrades preserve the roles that you have added.
+To revoke a reconciler's access, run `keelson store certificate-roles get > roles.json`, remove the reconciler's role
+from that file, and run `keelson store certificate-roles apply roles.json`.
 
 ## Use a separate port for nodes
 
 `keelson store serve --listen-node-urls URL` opens an additional HTTPS port, configured with `--node-cert-file`,
-`--node-key-file` and `--node-trusted-ca-file`. Every client of that port has only the role `node`, regardless of the O in its
-certificate. The CA that signs node certificates therefore cannot be used to create an administrator.
+`--node-key-file` and `--node-trusted-ca-file`. Every client of that port has only the role `node`, regardless of the
+organization (O) in its certificate. The CA that signs node certificates therefore cannot be used to create an
+administrator.
 
-If the store has no certificate roles, the `--listen-node-urls` port does not restrict its clients.
+If the store has no certificate roles, clients of the port for nodes (`keelson store serve --listen-node-urls`) are not
+limited to the permissions of the role `node`.
 
 ## Node quotas
 
 A client with the role `node` gets the error `node quota exceeded` if it exceeds a limit in the table below. The limits
-apply to the node's own keys, such as those under `/nodes/NODE/actual/`. These are the keys that it can write through a
-permission that contains `{cn}` (the node's name). Only the store member that receives the request checks the limits.
-Members that run an earlier Keelson release do not check them.
+apply to the node's own keys, such as those under `/nodes/NODE/actual/`. A key counts as the node's own if the
+permission that lets the node write it contains `{cn}`, the placeholder for the node's name. Only the store member that
+receives the request checks the limits. Members that run a Keelson release from before node quotas were added do not
+check them.
 
 | Limit per node | Value |
 |---|---|
@@ -5627,9 +5970,9 @@ Members that run an earlier Keelson release do not check them.
 | Keys and their uncompacted history, while the store uses more than half of its space quota | 100,000 revisions, and a total size of 1/16 of the space quota |
 | Leases | 1,024 per store member; only leases granted through that member since it started are counted |
 
-When the store reaches its space quota, it raises the NOSPACE alarm and rejects users' writes. The roles `node`,
-`controller-manager` and `scheduler` may exceed that quota by up to 10% or 8 MiB, whichever is larger. Nodes can therefore
-still reconnect, and controllers can replace pods and update Service endpoints.
+When the store reaches its space quota, it raises the NOSPACE alarm and rejects users' writes. Clients with the role
+`node`, `controller-manager` or `scheduler` can still write until the store exceeds that quota by 10% or 8 MiB,
+whichever is larger. Nodes can therefore still reconnect, and controllers can replace pods and update Service endpoints.
 
 ## Default roles created by `keelson up`
 
@@ -5695,8 +6038,8 @@ Each component writes its log to `logs/NAME.log` in the cluster directory. A sin
 In a multi-host cluster, the node's log files are named after the host, and the store member's log is `HOST-store.log`.
 The host agent, which synchronizes the host's configuration with the cluster, writes `keeper.log`.
 
-When a component starts, a log larger than 10 MiB is renamed to `NAME.log.1`. Logs are not rotated while the component
-is running. For container logs, use `kubectl logs` or `keelson logs`.
+A log larger than 10 MiB is rotated to `NAME.log.1`, which replaces the previous rotated file. For container logs, use
+`kubectl logs`, or see `keelson help logging`.
 
 ## Stop and start the cluster
 
@@ -5789,10 +6132,12 @@ the directory, and `rm -r` would delete their files too.
 | `fleet` | Set up and upgrade many hosts over SSH from an inventory file |
 | `upgrades` | Upgrade a running cluster, and roll back |
 | `backups` | Back up and restore the store, including to and from etcd |
-| `nodes` | Node pressure, eviction, shutdown, reboot and failure |
+| `nodes` | Node labels, reserved resources, eviction, shutdown, reboot and failure |
+| `logging` | Container log files, log rotation and log collectors |
 | `why` | Find out why a pod, workload or deletion is stuck |
 | `gone` | Last log lines, exit codes and peak usage of deleted pods |
-| `top` | Requested, used and free resources, and node metrics |
+| `top` | Requested, used and free resources |
+| `kubelet-api` | Read metrics, pods and logs from port 10250 of a node |
 | `dashboard` | View the topology, pods, rollouts, logs and the store in a browser |
 | `apiserver` | API server configuration, health checks and supported resources |
 | `manual-setup` | Create every certificate and start every component manually |
@@ -5860,13 +6205,14 @@ kubectl get nodes
 ## Firewall
 
 - The cluster's hosts can reach each other on TCP ports 2379, 2380, 2381, 6443, 6444 and 10250, and on UDP port 6444.
-  With `--overlay vxlan`, they also need UDP port 8472 (`keelson help hosts`).
+  With `--overlay vxlan`, they also need UDP port 8472 (`keelson help hosts`). Keelson opens these ports in iptables,
+  ufw and firewalld on the hosts (`keelson help firewalls`), but not in network firewalls or cloud security groups.
 - Your firewall blocks outside access to all of Keelson's ports except 6443 (the Kubernetes API).
 
 ## Resource limits and quotas
 
 - Every team namespace has a ResourceQuota and a LimitRange (`keelson help teams`).
-- Reserved memory and eviction thresholds are appropriate for the size of your hosts (`keelson help nodes`).
+- Reserved resources and eviction thresholds are appropriate for the size of your hosts (`keelson help nodes`).
 - The store's data fits within its storage quota, which is 2 GiB by default. When the quota is reached, objects cannot
   be created or changed. To raise the quota, run `keelson up --quota-backend-bytes BYTES` on each store host.
 - Replicated workloads have PodDisruptionBudgets, so that draining a node does not stop all replicas.
@@ -5878,7 +6224,7 @@ kubectl get nodes
   without authentication.
 - Alerts are sent to a webhook (`keelson help alerts`).
 - An external check runs `keelson status` on each host. The monitoring add-on runs on one host and does not fail over.
-- Disk usage of the cluster directory is monitored. Component logs are rotated only when a component restarts.
+- Disk usage of the cluster directory and of `/var/log` is monitored.
 
 ## Upgrades
 
@@ -5894,6 +6240,7 @@ kubectl get nodes
 For each symptom, this page lists diagnostic commands, likely causes and fixes. Start with these commands:
 
 ```sh
+keelson doctor                # checks the host and the cluster, and prints a fix for each problem
 keelson status                # status of the cluster's processes on this host, and store alarms
 keelson get pods -A -o wide   # works even if the API server is down
 keelson why deploy/web        # explains why an object is not ready, and suggests a fix
@@ -5902,6 +6249,10 @@ keelson why deploy/web        # explains why an object is not ready, and suggest
 The logs of Keelson's processes are in the `logs` subdirectory of the cluster directory. The cluster directory is
 `/var/lib/keelson` for root and `~/.keelson` for other users, unless you set `--dir` or `KEELSON_DIR`.
 `logs/supervise.log` records process restarts.
+
+`keelson doctor` checks the container runtime, address ranges, disk space, ports and firewall of this host. If the host
+has a cluster, it also checks the certificates, components, nodes, connections to the other hosts, and the pod network.
+It exits with 1 if a check fails, and with 0 if there are only warnings.
 
 ## Pod is Pending
 
@@ -5931,7 +6282,7 @@ keelson image pull nginx      # as root on the node: tests the pull without a po
 | The image name or tag is wrong | Correct `image` in the pod template |
 | The registry requires credentials | Add `imagePullSecrets` to the pod, or add `auth` to `registries.yaml` in the cluster directory |
 | The registry uses a private CA or plain HTTP | Set `ca_file` or an `http://` endpoint in `registries.yaml` |
-| The node has no direct access to the registry | Configure a mirror, or use `keelson image load`. `HTTPS_PROXY` is not supported |
+| The node has no direct access to the registry | Set `HTTPS_PROXY` for the node, configure a mirror, or use `keelson image load` |
 | A locally built or loaded image has the tag `latest` | Use another tag, or set `imagePullPolicy: IfNotPresent` |
 
 More information: `keelson help images`.
@@ -6060,7 +6411,7 @@ keelson net check outside svc/web  # checks the NodePort or the external address
 | You connect to a NodePort at `localhost` or 127.0.0.1 | Use the node's IP address from `kubectl get nodes -o wide` |
 | A NetworkPolicy blocks the connection | Add a rule that allows it |
 | The cluster has no pod network | Run `keelson up --runtime containers` as root, and read the `network` line of its output |
-| A host firewall, such as Docker's or ufw, drops the packets | Allow traffic on the `keelson0` bridge, as shown in `keelson help up` |
+| A host firewall drops the packets | Run `keelson doctor`, and see `keelson help firewalls` |
 | The network between hosts drops packets that have pod IP addresses | Create the cluster with `keelson init --overlay vxlan`, and open UDP port 8472 |
 | The external IP of a LoadBalancer Service is `<pending>` | Set an address pool with `keelson up --load-balancer-pool` |
 
@@ -6239,7 +6590,7 @@ systemctl enable --now keelson              # on every host, to start Keelson at
 - Three Linux hosts with Keelson, runc and nftables installed (`keelson help install`), and root access to them. This
   guide uses hosts at 10.0.0.1, 10.0.0.2 and 10.0.0.3.
 - A unique name for each host: its hostname, or a name that you set with `--name`.
-- IPv4 connectivity between the hosts, with a round-trip time below 50 ms. Open the ports in "Firewall ports" below.
+- IPv4 connectivity between the hosts, with a round-trip time below 50 ms. See "Firewall ports" below.
 - Synchronized clocks. `keelson join` fails if the clocks differ by more than five minutes.
 - An unused IP address in the hosts' subnet, as the Kubernetes API's virtual IP. This guide uses 10.0.0.100. In a cloud,
   use a load balancer instead: see "API virtual IP and load balancers" below.
@@ -6315,6 +6666,9 @@ that host, and check that `kubectl get nodes` still works on another host. Then 
 | `control-plane` | An API server, a controller manager and a scheduler | 2 or more |
 | `node` | Pods, with a node agent, a proxy and a DNS server | Any |
 
+With `--overlay none`, a control plane host without the `node` role also gets a route to the pods of each node, so that
+its API server can respond to them. `ip route show proto 106` lists these routes.
+
 Every host also runs the host agent (`keeper`). The host agent renews the host's certificates and watches for changes to
 the cluster's hosts and certificate authorities (CAs). When a store or control plane host is added or removed, the host
 agent restarts the local components with the new server addresses. Pods keep running.
@@ -6328,11 +6682,14 @@ agent restarts the local components with the new server addresses. Pods keep run
 | `--roles ROLES` | `all`, or a comma-separated list of roles. The first host needs `store` and `control-plane`. | `all` for `init`, `node` for `join` |
 | `--name NAME` | Name of the host and its Node | The hostname |
 | `--address ADDRESS` | IPv4 address that other hosts use to reach this host | Detected from the routing table |
+| `--agent-flag NAME=VALUE` | Flag for the node agent; repeatable. With `join`, it overrides the cluster's flag of the same name on this host. | none |
+| `--firewall-rules MODE` | Add rules for the cluster's traffic to this host's firewall: `on` or `off` | `on` for `init`; as on the control plane host for `join` |
 
 `keelson init` also accepts the cluster settings of `keelson up` (`keelson help up`): `--runtime`, `--cluster-cidr`,
 `--overlay`, `--proxy-mode`, `--ipvs-scheduler`, `--dual-stack`, `--policy`, `--ingress`, the load balancer flags,
 `--agent-flag`, `--apiserver-flag`, `--quota-backend-bytes`, `--pki`, `--static-pods`, `--certificate-validity` and
-`--ca-validity`. Joining hosts receive these settings automatically.
+`--ca-validity`. Joining hosts receive these settings automatically, except for the agent flags `node-labels` and
+`register-with-taints`.
 
 ## Join tokens
 
@@ -6412,6 +6769,9 @@ If a majority of the store members is permanently lost (loss of quorum):
 
 ## Firewall ports
 
+Keelson opens these ports to the cluster's hosts in iptables, ufw and firewalld (`keelson help firewalls`). Open them
+yourself in any other firewall between the hosts, such as a cloud security group.
+
 | Port | Host role | Used for |
 |---|---|---|
 | TCP 2379 | `store` | Store requests from control plane hosts |
@@ -6420,7 +6780,7 @@ If a majority of the store members is permanently lost (loss of quorum):
 | TCP 6443 | `control-plane` | The Kubernetes API |
 | TCP 6444 | `control-plane` | Joining hosts and renewing their certificates |
 | UDP 6444 | `control-plane` | Electing the holder of the API virtual IP |
-| TCP 10250 | `node` | Pod logs, exec, attach and port forwarding |
+| TCP 10250 | `node` | The kubelet API: pod logs, exec, attach, port forwarding and metrics |
 | UDP 8472 | `node` | VXLAN, with `--overlay vxlan` |
 
 ## Limits
@@ -6479,7 +6839,7 @@ ssh admin@10.0.0.1 sudo cat /var/lib/keelson/kubeconfig > kubeconfig
 
 ## Inventory fields
 
-Local paths are relative to the inventory file.
+Paths to files on your machine are relative to the directory that contains the inventory file.
 
 | Field | Description | Default |
 |---|---|---|
@@ -6502,10 +6862,11 @@ Local paths are relative to the inventory file.
 | A process is still running the old binary | Runs `keelson upgrade apply`. |
 | The host is in another cluster, or its name, address or roles differ from the inventory | Reports an error and changes nothing. |
 
-Hosts are processed one at a time, starting with the store and control plane hosts. If a host is unreachable or a worker
-node fails, `apply` continues with the other hosts. If a change fails on a store or control plane host, `apply` stops.
+Hosts are processed one at a time, starting with the store and control plane hosts. If a host is unreachable or a change
+fails on a worker node, `keelson fleet apply` continues with the other hosts. If a change fails on a store or control
+plane host, `apply` stops.
 
-The exit code is 1 if any host failed, and 2 if the inventory file is invalid.
+`keelson fleet apply` exits with code 1 if it failed on any host, and with code 2 if the inventory file is invalid.
 
 ## Upgrade all hosts
 
@@ -6513,13 +6874,13 @@ Run `keelson fleet apply hosts.yaml` with the new `keelson` binary. Read `keelso
 
 ## Limits
 
-- The `keelson` binary that `apply` copies must be compatible with the hosts. The statically linked binary runs on any
-  Linux distribution with the same CPU architecture (`keelson help install`).
-- The `cluster` field is used only when the cluster is created. Later changes to it have no effect.
-- Deleting an inventory entry does not remove a host from the cluster or a file from the hosts. To remove a host, run
-  `keelson reset` on it.
-- `keelson fleet` does not configure the hosts to start Keelson at boot. Install the Keelson Debian package and enable
-  its systemd unit, or run `keelson fleet apply` after a reboot.
+- `keelson fleet apply` copies the same binary to every host, so that binary must be able to run on all of them. The
+  statically linked binary runs on any Linux distribution with the same CPU architecture (`keelson help install`).
+- The inventory's `cluster` field is used only when the cluster is created. Later changes to it have no effect.
+- If you delete a host or a file from the inventory, the host stays in the cluster and the file stays on the hosts. To
+  remove a host, run `keelson reset` on it.
+- `keelson fleet` does not configure the hosts to start Keelson at boot. Either run `keelson fleet apply` after each
+  reboot, or install the Keelson Debian package on each host and enable its systemd unit.
 
 """#),
   ManualPage(topic: "upgrades", aliases: ["upgrade"], chapter: "Operations", title: "Upgrade and roll back", text: #"""
@@ -6554,21 +6915,25 @@ After the upgrade, run `keelson addon enable NAME` for each enabled add-on to up
 | Store members | A member is replaced only while all members are healthy. The leader transfers leadership before it stops. Requests go to another member; in a single-member store, they wait. |
 | API servers | None for new requests. The new process loads all objects, takes over the listening socket, and then stops the old process. |
 | Controller managers, schedulers and the host agent (`keeper`) | Another controller manager or scheduler becomes the leader. |
-| Proxies and DNS servers | Service rules stay in place. Clients retry DNS queries that arrive during the restart. |
+| Proxies | Service rules stay in place. |
+| DNS servers | None. The new process loads all records and starts serving before it stops the old process. |
 | Node agents | Pods keep running. The process that runs a pod's containers (the pod supervisor) stays on the old version until the pod terminates. |
 
 The old API server completes requests in progress. It then closes open watches. Informers resume their watches from the
 last `resourceVersion`. As in Kubernetes, `kubectl get --watch`, `logs -f`, `exec` and `port-forward` are disconnected.
 
-If you run API servers manually, start the new API server with `--take-over PID`, where `PID` is the old server's
-process ID. The new server then takes over the listening socket.
+If you run API servers or DNS servers manually, start the new server with `--take-over PID`, where `PID` is the old
+server's process ID. The new server then takes over the listening socket.
+
+To restart the components in the same order without changing the version, run `keelson up --restart`. Do this after an
+update of OpenSSL, for example.
 
 ## Check versions
 
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows the
-version of every node.
+version of every node after its Kubernetes version, as in `v1.33.0+keelson-0.1.5`.
 
 ## Version skew policy
 
@@ -6608,6 +6973,7 @@ workloads.
 | An Ingress annotation that restricts access | The Ingress returns HTTP 503. | `keelson help ingress` |
 | A pod that runs directly on the host, without a container, in a `baseline` or `restricted` namespace | New pods are rejected. | `keelson help pod-security` |
 | An AppArmor annotation that the node cannot enforce | The container cannot restart. | `keelson help containers` |
+| The default AppArmor profile | After their next start, containers that are not privileged cannot mount file systems. | `keelson help containers` |
 | The seccomp profile `RuntimeDefault` | Containers cannot create Linux namespaces. Image builds require the same Keelson version on nodes and control plane hosts. | `keelson help containers` |
 | `kubernetes.io/enforce-mountable-secrets` on a ServiceAccount | New pods can use only the Secrets that the ServiceAccount lists. | |
 | A ResourceQuota with the scope `VolumeAttributesClass` | The quota limits PersistentVolumeClaims. | |
@@ -6635,8 +7001,8 @@ no `keelson upgrade` command:
 
 ## Limits
 
-- During an upgrade, the new API server takes over the old server's listening socket. This requires `ptrace` permission
-  for the old process, which root has. If the permission is missing, the old API server stops first, so connections are
+- During an upgrade, a new API server or DNS server takes over the old server's listening socket. This requires `ptrace`
+  permission for the old process, which root has. If the permission is missing, the old server stops first, so connections are
   refused briefly. The same interruption occurs if the API server runs as a static pod.
 
 """#),
@@ -6652,10 +7018,10 @@ keelson store snapshot save backup.db
 keelson store snapshot status backup.db -w table    # verify the file
 ```
 
-`snapshot save` reads from the most up-to-date store member, and works even if the store has no leader. The file appears
-under the name that you specify only after it is complete, verified and synced to disk. `snapshot status` verifies the
-whole file, so a snapshot that passes can be restored. If the file has no checksum, pass `--skip-hash-check` to
-`snapshot restore`.
+`keelson store snapshot save` reads from the most up-to-date store member, and works even if the store has no leader.
+The file appears under the name that you specify only after it is complete, verified and synced to disk.
+`keelson store snapshot status` verifies the whole file; if it succeeds, the snapshot can be restored. If the file has
+no checksum, pass `--skip-hash-check` to `snapshot restore`.
 
 On this page, `DIR` is the cluster directory: `$KEELSON_DIR` if set, otherwise `/var/lib/keelson` for root and `~/.keelson` for
 other users.
@@ -6663,8 +7029,8 @@ other users.
 ## Contents of a snapshot
 
 A snapshot contains every key with its retained history, and therefore all Kubernetes objects. It also contains the
-store's leases, users, roles and password hashes. The rules that limit each client certificate's access to the store are
-included too (`keelson help roles`).
+store's leases, users, roles and password hashes. It includes the certificate roles, which define the keys that each
+client certificate can access (`keelson help roles`).
 
 **A snapshot is never encrypted, and it includes all Secrets.** Protect it as carefully as the store's data directories.
 
@@ -6685,7 +7051,8 @@ encrypted. The key that decrypts them is in `DIR/pki/cluster.key` on the control
 
 ## Single-host cluster (`keelson up`)
 
-If you run only a store, replace `keelson up` and `keelson down` below with `keelson store up` and `keelson store down`.
+If you started only the store, with `keelson store up`, replace `keelson up` and `keelson down` below with
+`keelson store up` and `keelson store down`.
 
 ### Back up
 
@@ -6703,8 +7070,8 @@ If you run only a store, replace `keelson up` and `keelson down` below with `kee
    (umask 077; tar -C "$DIR" -czf config.tar.gz pki cluster.json certificate-roles.json)
    ```
 
-3. Copy both files to a secure location on another machine, together with any volume data, add-on data and configuration
-   files that you need.
+3. Copy `backup.db` and `config.tar.gz` to a secure location on another machine, together with any volume data, add-on
+   data and configuration files that you need.
 
 ### Restore
 
@@ -6715,7 +7082,7 @@ If you run only a store, replace `keelson up` and `keelson down` below with `kee
    ```
 
 2. Restore the same snapshot into the data directory of **every** member. If the store is encrypted, add
-   `--encryption-key-file "$DIR/pki/store-encryption.key"`.
+   `--encryption-key-file "$DIR/pki/store-encryption.key"` to the command below.
 
    ```sh
    DIR=/var/lib/keelson      # without root: DIR=~/.keelson
@@ -6744,18 +7111,19 @@ subdirectories after you have checked the cluster.
    tar -C "$DIR" -xzf config.tar.gz
    ```
 
-2. Run `keelson up`. It uses the saved settings to start a cluster with an empty store. If the store is encrypted,
-   the archive from step 1 includes the encryption key.
-3. Follow the steps in "Restore". Before the last step of that procedure, copy your volume data, add-on data and
-   configuration files back to their original locations.
+2. Run `keelson up`. It uses the saved settings to start a cluster with an empty store. If the old store was encrypted,
+   you already restored its key in step 1.
+3. Follow the steps in "Restore" for a single-host cluster. Before you run `keelson up` in that procedure, copy your
+   volume data, add-on data and configuration files back to their original locations.
 
-If you do not have `config.tar.gz`, skip step 1 and run `keelson up` with the original flags. The cluster then gets new CAs
-and keys, so all clients need the new kubeconfig.
+If you have no archive of the certificates and settings (`config.tar.gz`), install Keelson and run `keelson up` with the
+original flags in place of steps 1 and 2. The cluster then gets new CAs and keys, so all clients need the new
+kubeconfig.
 
 ### Back up everything, with downtime
 
-To back up the store, certificates, volumes, images and add-on data together, copy the whole directory while the cluster is
-stopped:
+To back up the store, certificates, volumes, images and add-on data together, copy the whole cluster directory while the
+cluster is stopped:
 
 ```sh
 keelson down
@@ -6789,14 +7157,15 @@ Run all commands as root. `keelson hosts` lists the hosts and their roles.
 
 ### Restore
 
-Restore a snapshot only to undo changes or after all store members have lost their data. If only some members lost their
-data, replace their hosts instead (`keelson help hosts`), which preserves writes made after the snapshot.
+Restore a snapshot only if you need to undo changes, or if all store members have lost their data. If only some members
+lost their data, replace their hosts instead (`keelson help hosts`), which preserves writes made after the snapshot.
 
 1. Copy the same `backup.db` to every host with the `store` role.
 2. Run `keelson down` on every host with the `store` role. This also stops the pods on those hosts. Other hosts can keep
    running. Do not continue until all members have stopped.
-3. On each host with the `store` role, restore its member. `NAME` is the host's name in `keelson hosts`. If the member is
-   encrypted, add `--encryption-key-file /var/lib/keelson/pki/store-encryption.key`.
+3. On each host with the `store` role, restore the store member that runs there. `NAME` is the host's name in
+   `keelson hosts`. If the member is encrypted, add `--encryption-key-file /var/lib/keelson/pki/store-encryption.key` to
+   the command below.
 
    ```sh
    keelson store snapshot restore backup.db --data-dir /var/lib/keelson/store/NAME-store --in-place
@@ -6806,18 +7175,19 @@ data, replace their hosts instead (`keelson help hosts`), which preserves writes
    quorum and fail after 30 seconds.
 5. Run `keelson up` again on each host to wait for readiness. Then check `keelson status` and `keelson hosts`.
 
-`--in-place` reads the member's identity from its existing data directory. If any member's directory is lost, you cannot
-use `--in-place`. Rename the remaining data directories, and follow "Restore into new data directories" below for
-**all** members. Use `/var/lib/keelson/store/NAME-store` as the data directory, `NAME-store` as the member name, and
-`https://ADDRESS:2380` as the peer URL. If a host lost its whole cluster directory, first unpack that host's
-`config.tar.gz` (see "Back up") into `/var/lib/keelson`.
+`keelson store snapshot restore --in-place` reads a member's identity from the member's existing data directory. If any
+member's directory is lost, you cannot use `--in-place`. Rename the remaining data directories, and follow "Restore into
+new data directories" below for **all** members. Use `/var/lib/keelson/store/NAME-store` as the data directory,
+`NAME-store` as the member name, and `https://ADDRESS:2380` as the peer URL, where `NAME` and `ADDRESS` are the host's
+name and address. If a host lost its whole cluster directory, first unpack that host's `config.tar.gz` (see "Back up")
+into `/var/lib/keelson`.
 
 ## Standalone members (`keelson store serve`)
 
 ### Back up
 
-Save a snapshot. If the store requires authentication, add either `--user root` or the administrator's `--cacert`,
-`--cert` and `--key`.
+Save a snapshot. If the store requires authentication, pass `--user root` to `keelson store snapshot save`, or pass the
+administrator's TLS files with `--cacert`, `--cert` and `--key`.
 
 ```sh
 keelson store snapshot save backup.db --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
@@ -6829,7 +7199,8 @@ Also keep a copy of each member's flags, TLS files and encryption key file.
 ### Restore in place
 
 1. Stop all members.
-2. Restore every member from the same snapshot. For an encrypted member, add its `--encryption-key-file`.
+2. Restore every member from the same snapshot. If a member is encrypted, pass its key file to the command below with
+   `--encryption-key-file`.
 
    ```sh
    keelson store snapshot restore backup.db --data-dir /srv/m1 --in-place
@@ -6859,18 +7230,20 @@ Use this procedure if the data directories are lost, or to restore to a differen
 ## Effects of a restore
 
 - **The revision increases by one billion** from the snapshot's revision, and all earlier history is compacted. The
-  compaction cancels watches, so clients reload their caches and discard data that is newer than the snapshot. You do
-  not need to restart clients. To keep the revision and history, restore with `--bump-revision 0`. Use that setting only
-  if no client has used the store since you saved the snapshot.
-- **Increase `--bump-revision` with each restore**, even of a different snapshot, so that no revision number is reused.
-  For example, use 3000000000 for the second restore. Use the same value on every member. With `--in-place`, the restore
-  fails if the value is too low. Without `--in-place`, it cannot detect this mistake.
+  compaction cancels watches, so clients reload their caches. Reloading discards any cached data that is newer than the
+  snapshot. You do not need to restart clients. To keep the revision and history, restore with `--bump-revision 0`. Use
+  that setting only if no client has used the store since you saved the snapshot.
+- **Increase `--bump-revision` each time you restore the cluster**, even from another snapshot, so that no revision
+  number is reused. This flag of `keelson store snapshot restore` sets the amount added to the snapshot's revision. For
+  example, use 3000000000 for the second restore. Use the same value on every member. With `--in-place`, the restore
+  fails if the value is so low that revisions could be reused. Without `--in-place`, the restore cannot check the value.
 - **Store leases** restart with their full TTL. Authentication tokens of type `simple` become invalid, so their users
   must log in again.
-- **The cluster gets a new ID**, derived from the snapshot, the `--bump-revision` value and the member IDs. Members
-  reject peers that have a different cluster ID, including peers that were not restored. Use `--in-place` on all members
-  or on none, because only `--in-place` preserves every member ID. A restore without `--in-place` changes the ID of any
-  member that was added after the cluster was created or that has a new address.
+- **The cluster gets a new ID**, derived from the snapshot, the member IDs and the `--bump-revision` flag of
+  `keelson store snapshot restore`. Members reject peers that have a different cluster ID, including peers that were not
+  restored. Restore either all members or none with `--in-place`, because only `--in-place` preserves every member ID. A
+  restore without `--in-place` changes the ID of any member that was added after the cluster was created or that has a
+  new address.
 
 | Change made after the snapshot | Result of the restore |
 |---|---|
@@ -6892,16 +7265,17 @@ Keelson uses certificate roles to limit the data that each client certificate ca
 roles, so any certificate would have full access. You must therefore supply roles with `--certificate-roles FILE`
 (`keelson help roles`), or accept full access with `--certificate-roles none`.
 
-The restore keeps etcd's users, roles and authentication status, but not its alarms. A copy of etcd's `member/snap/db`
-file has no checksum, so add `--skip-hash-check` to restore it.
+The restore keeps etcd's users and roles, and whether authentication is enabled. It does not keep etcd's alarms. A copy
+of etcd's `member/snap/db` file has no checksum, so add `--skip-hash-check` to restore it.
 
 ## Limits
 
-- A member sends at most four snapshots at a time. It cancels a download if the client reads nothing for 30 seconds,
-  because compaction cannot free old revisions during a download.
-- `snapshot status` and `snapshot restore` need as much memory as a member with the same data.
-- `snapshot status` counts existing keys. etcdctl 3.4 reports a higher number, because it also counts old revisions and
-  internal entries.
+- A member sends at most four snapshots at a time. While a client downloads a snapshot, compaction cannot free old
+  revisions. The member therefore cancels the download if the client reads nothing for 30 seconds.
+- `keelson store snapshot status` and `keelson store snapshot restore` need as much memory as a store member that holds
+  the snapshot's data.
+- `keelson store snapshot status` counts the keys that existed when the snapshot was saved. etcdctl 3.4 reports a higher
+  number, because it also counts old revisions and internal entries.
 
 """#),
   ManualPage(topic: "nodes", aliases: ["budgets"], chapter: "Operations", title: "Node maintenance, eviction and failure", text: #"""
@@ -7011,7 +7385,7 @@ therefore be almost full before pods are evicted. The node agent has the same ev
 | `--eviction-pressure-transition-period` | `5m` (default) | How long the node waits before it clears a pressure condition. |
 
 Under disk pressure, the node first removes the logs of terminated pods. It also removes images that no pod has used for
-two minutes. Images that you added with `keelson image load` or `keelson image build` are not removed.
+`--minimum-image-ttl-duration`. Images that you added with `keelson image load` or `keelson image build` are not removed.
 
 While a resource stays below its threshold, the node evicts pods one at a time. Pods that use more than they request are
 evicted first. Among these, the node chooses the pod with the lowest priority. If priorities are equal, it chooses the
@@ -7026,13 +7400,48 @@ pods that do not tolerate the memory pressure taint. Rejected and evicted pods c
 failed pods that were created in the last 10 minutes. When the count reaches three times `replicas`, the ReplicaSet
 waits before it creates more pods. The delay starts at 1 second and doubles up to 1 minute.
 
-## Reserved memory
+## Labels, taints and the number of pods
 
-The node agent's `--system-reserved` flag reserves memory for Keelson and the host. The default, `memory=20%:512Mi`,
-means the smaller of 20% of the host's memory and 512Mi. The parent cgroup of all pods, `/keelson`, is limited to the
-host's memory minus the reserved amount. The node's `allocatable` memory is that limit minus the hard eviction threshold
-for `memory.available`. Nodes on the same host share the cgroup, so use the same `--system-reserved` value for all of
-them.
+Set these node agent flags with `--agent-flag NAME=VALUE` on `keelson up`, `init` or `join`:
+
+```sh
+keelson up --agent-flag node-labels=disk=ssd --agent-flag max-pods=200
+```
+
+| Flag | Example | Meaning |
+|---|---|---|
+| `--node-labels` | `disk=ssd,topology.kubernetes.io/zone=a` | Labels of the Node. |
+| `--register-with-taints` | `gpu=true:NoSchedule` | Taints of the Node. |
+| `--max-pods` | `110` (default) | The maximum number of pods. A node has IP addresses for about 250 pods. |
+
+As with the kubelet, labels and taints are set only when the Node object is created. To change them later, use
+`kubectl label` and `kubectl taint`. A node cannot set labels in the `kubernetes.io` and `k8s.io` domains, such as
+`node-role.kubernetes.io/control-plane`. The exceptions are the prefixes `node.kubernetes.io` and
+`kubelet.kubernetes.io`, and the standard labels for host name, architecture, operating system, region and zone. The
+control plane enforces this rule.
+
+## Reserved resources
+
+The node agent's `--system-reserved` and `--kube-reserved` flags reserve resources for the host and for Keelson, for
+example `cpu=500m,memory=1Gi,pid=1000`. The sum of both is subtracted from the node's capacity. The remainder is enforced
+on `/keelson`, the parent cgroup of all pods. Nodes on the same host share this cgroup, so give them the same values.
+
+| Resource | Reserved by default | Effect of the remainder |
+|---|---|---|
+| `cpu` | Nothing | Sets `allocatable` and the CPU weight of the cgroup. Pods can still use idle CPU time. |
+| `memory` | The smaller of 20% and 512Mi | Sets the memory limit of the cgroup. `allocatable` is that limit minus the hard eviction threshold. |
+| `ephemeral-storage` | Nothing | Sets `allocatable`. |
+| `pid` | Nothing | Limits the processes and threads of all pods together. |
+
+The default for memory applies if neither flag lists `memory`. To reserve nothing, set `--system-reserved` to an empty
+value.
+
+`--pod-max-pids` limits the processes and threads of each pod. The default, `50%`, is half of the smaller of
+`kernel.pid_max` and `kernel.threads-max`. The value `-1` removes the limit. A new value applies to a pod when one of its
+containers starts. In a pod that runs as host processes, each container has its own limit. PID limits require the `pids`
+cgroup controller. Without it, the default limit is not applied, and a node agent with an explicit limit does not start.
+
+If the host runs out of memory, the kernel first kills the processes that have the highest OOM score:
 
 | Process | `oom_score_adj` |
 |---|---|
@@ -7092,6 +7501,71 @@ store. Finally, remove the taint.
   instead of caching them for a fixed time.
 
 """#),
+  ManualPage(topic: "logging", aliases: [], chapter: "Operations", title: "Container logs and log collectors", text: #"""
+# Container logs and log collectors
+
+Nodes store container logs at the same paths as the kubelet, in the same CRI format. A log collector that runs as a
+DaemonSet only needs to mount the host's `/var/log`.
+
+```sh
+ls /var/log/pods /var/log/containers
+keelson up --agent-flag container-log-max-size=50Mi --agent-flag container-log-max-files=3
+```
+
+| Path | Contents |
+|---|---|
+| `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log` | The output of the container. The number is its restart count. |
+| `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log.YYYYMMDD-HHMMSS` | A rotated file |
+| `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log` | A symbolic link to the current file |
+
+The node keeps the logs of the current and the previous run of each container. It removes them when the pod is deleted,
+and on `keelson down --purge` or `keelson reset`. `kubectl logs` also reads the rotated files. Logs count toward the
+container's `ephemeral-storage` limit. For the logs of deleted pods, see `keelson help gone`.
+
+## Configure the location and rotation
+
+These are flags of `keelson agent`. With `keelson up`, set them with `--agent-flag NAME=VALUE`.
+
+| Flag | Default | Meaning |
+|---|---|---|
+| `--container-log-max-size` | `10Mi` | The size at which a file is rotated. A file is rotated at most once per second, so it can grow larger. |
+| `--container-log-max-files` | `5` | The number of files for each run of a container, including the current file |
+| `--pod-logs-dir` | `/var/log/pods` | The directory for the logs of new pods. With an empty value, logs are stored in the node's data directory and no links are created. |
+
+The default of `--pod-logs-dir` is empty in two cases:
+
+- The node uses `--runtime process`.
+- A kubelet has run on the host, as shown by the file `/var/lib/kubelet/cpu_manager_state`. A kubelet deletes all logs
+  in `/var/log/pods` that do not belong to its own pods. If you no longer run the kubelet, set
+  `--pod-logs-dir=/var/log/pods`.
+
+Several Keelson nodes and clusters can share a host. Each node removes only its own logs, but a collector on that host
+sees the logs of all of them.
+
+## If the log directory is full or read-only
+
+Containers keep running. A container that starts during this time writes its log to the node's data directory, where
+`kubectl logs` can read it but collectors cannot. The output of containers that are already running is lost until the
+directory is writable again. The node agent logs a warning when the file system becomes full.
+
+## DaemonSets that mount /var/lib/kubelet
+
+A node that runs containers creates `/var/lib/kubelet` with the subdirectories `pods`, `plugins`, `plugins_registry`,
+`device-plugins` and `pod-resources`, so that pods can mount them as `hostPath` volumes. Keelson does not remove these
+directories.
+
+The volumes of pods are in `/var/lib/keelson/nodes/NODE/pods/UID/volumes`. To exclude their mounts from node-exporter,
+add `var/lib/keelson/.+` to its `--collector.filesystem.mount-points-exclude` pattern.
+
+## Limits
+
+- Rotated files are not compressed.
+- A pod that was started by a release without `--pod-logs-dir` keeps its logs in the node's data directory. To make them
+  available to collectors, recreate the pod, for example with `kubectl rollout restart`.
+- The subdirectories of `/var/lib/kubelet` are empty. Nodes do not register CSI drivers or device plugins, and do not
+  serve the pod resources API. Backup tools do not find volumes in `/var/lib/kubelet/pods`.
+
+"""#),
   ManualPage(topic: "why", aliases: [], chapter: "Operations", title: "Diagnose an object with keelson why", text: #"""
 # Diagnose an object with keelson why
 
@@ -7112,11 +7586,11 @@ would fit if you scale batch/report from 3 to 2, or with a request of 1400m cpu,
 The output starts with the object's state, followed by the causes, from general to specific. A semicolon separates the
 causes from the suggested fix.
 
-Like `keelson get`, the command reads directly from the store and changes nothing. It runs the scheduler's filters and
+Like `keelson get`, `keelson why` reads directly from the store and changes nothing. It runs the scheduler's filters and
 the pod admission checks itself, so it needs no running API server, scheduler or controller manager.
 
-The exit code is 0 if an explanation is printed, even for an unhealthy object, and 1 if the object does not exist. To
-inspect a pod that was already deleted, see `keelson help gone`.
+`keelson why` exits with code 0 if it prints an explanation, even for an unhealthy object. It exits with code 1 if the
+object does not exist. To inspect a pod that was already deleted, see `keelson help gone`.
 
 ## Checks for each kind
 
@@ -7132,42 +7606,47 @@ inspect a pod that was already deleted, see `keelson help gone`.
 | Node | Its heartbeat and its `Ready` condition |
 | Any terminating object, including a namespace | Remaining contents, objects that still use it, and the controller of each finalizer |
 
-The command also detects a stopped scheduler or controller manager, and an incorrect host clock.
+`keelson why` can also report that the scheduler or controller manager has stopped, or that a host's clock is wrong.
 
 ## Suggestions for unschedulable pods
 
 If a pod does not fit on any node, `keelson why` simulates one change at a time against all scheduler filters. It
 reports the smallest change of each type that would make the pod fit:
 
-- Increasing `maxUnavailable`, if the new pods of a rollout cannot fit until old pods are deleted.
-- Scaling down one other workload, or deleting one pod that has no controller. The simulation removes pods in the order
-  in which the workload's controller would delete them.
-- Reducing the pod's request for one resource. The suggested value is the total for all containers of the pod.
-- Setting `nodeTaintsPolicy: Honor`, if a topology spread constraint counts tainted nodes that the pod cannot use.
-- Adding one label to one node, to satisfy the node selector or node affinity of the pod or its volume. Labels with the
-  prefix `kubernetes.io/` are not suggested, because they state facts about the host, such as its name.
-- Removing one taint from one node, or uncordoning one node.
+- If the new pods of a rollout cannot fit until old pods are deleted, `keelson why` suggests a higher `maxUnavailable`.
+- To free resources for the pod, `keelson why` can suggest scaling down one other workload, or deleting one pod that has
+  no controller. The simulation removes pods in the order in which the workload's controller would delete them.
+- `keelson why` can suggest reducing the pod's request for one resource. The suggested value is the total for all
+  containers of the pod.
+- If a topology spread constraint counts tainted nodes that the pod cannot use, `keelson why` suggests
+  `nodeTaintsPolicy: Honor`.
+- `keelson why` can suggest adding one label to one node, to satisfy the pod's node selector or the node affinity of the
+  pod or of a volume that it uses. Labels with the prefix `kubernetes.io/` are not suggested, because they state facts
+  about the host, such as its name.
+- `keelson why` can suggest removing one taint from one node, or uncordoning one node.
 
 ## Show details for each node
 
-With `--all`, the command also prints a table. For an unschedulable pod, each row shows a node, a filter that rejects
-the node, and the relevant values. For a schedulable or running pod, the table shows how the scheduler would score each
-node now. A column header such as `NodeAffinity*2` is the name of a score plugin and its weight.
+`keelson why --all` prints a table in addition to the explanation. For an unschedulable pod, each row shows a node, a
+filter that rejects the node, and the relevant values. For a schedulable or running pod, the table shows how the
+scheduler would score each node now. A column header such as `NodeAffinity*2` is the name of a score plugin and its
+weight.
 
-The scores use the scheduler configuration in `scheduler.yaml` in the cluster directory. To use another file, set
-`--scheduler-config`.
+To score the nodes, `keelson why` reads the scheduler configuration from `scheduler.yaml` in the cluster directory. To
+use another file, set `--scheduler-config`.
 
 ## Limits
 
-- Label changes and taint changes are each simulated on at most 20 nodes. The command does not find fixes that require
-  several changes.
-- For a group of pods that must be scheduled together (`keelson help scheduler`), the command ignores preemption when it
-  checks whether enough pods fit. The scheduler does consider preemption.
-- Kubernetes does not record which controller owns a finalizer. The command assumes that the owner is the field manager
-  that added the finalizer. It then looks for a pod whose name contains the field manager's name.
-- The command detects an incorrect clock only if a timestamp in the cluster is more than one minute ahead of the local
-  clock.
-- The command needs permission to read all pods and nodes directly from the store.
+- `keelson why` simulates adding a label on at most 20 nodes, and removing a taint on at most 20 nodes. It does not find
+  fixes that require several changes.
+- For a group of pods that must be scheduled together (`keelson help scheduler`), `keelson why` ignores preemption when
+  it checks whether enough pods fit. The scheduler does consider preemption.
+- Kubernetes does not record which controller owns a finalizer. `keelson why` assumes that the owner is the field
+  manager that added the finalizer. To find the controller's pod, it looks for a pod whose name contains the field
+  manager's name.
+- `keelson why` detects an incorrect clock only if an object's timestamp is more than one minute ahead of the clock on
+  the host where you run the command.
+- `keelson why` needs permission to read all pods and nodes directly from the store.
 
 """#),
   ManualPage(topic: "gone", aliases: [], chapter: "Operations", title: "View logs and exit codes of deleted pods", text: #"""
@@ -7303,25 +7782,7 @@ capacity minus its available space.
 permission to list nodes and all pods. Showing CPU and memory usage requires access to `metrics.k8s.io`, and showing
 storage usage requires access to `nodes/proxy`.
 
-## Node metrics endpoints
-
-Each node agent serves the following endpoints, with the kubelet's metric names and labels. The values are not cached.
-
-```sh
-kubectl get --raw /api/v1/nodes/n1/proxy/metrics/cadvisor
-```
-
-| Endpoint | Content |
-|---|---|
-| `metrics` | Running pods and containers, `kubelet_pod_start_duration_seconds`, `kubelet_volume_stats_*`, and process metrics of the node agent |
-| `metrics/resource` | CPU time and memory working set of the node, each pod and each container |
-| `metrics/cadvisor` | CPU time, throttling, memory, memory limit and OOM kills per container; network traffic per pod; machine capacity |
-| `stats/summary` | CPU, memory and disk usage of the node and each pod, as JSON |
-| `metrics/proxy`, `metrics/dns`, `metrics/scheduler`, `metrics/controller-manager` | The metrics of the named component, if it listens on its default port on the node's loopback address |
-| `healthz` | `ok` |
-
-These endpoints require the `get` permission on `nodes/proxy`. Unlike in Kubernetes, this permission does not also give
-access to logs or `exec`.
+For the metrics endpoints of the nodes, see `keelson help kubelet-api`.
 
 ## Limits
 
@@ -7331,10 +7792,88 @@ access to logs or `exec`.
 - PersistentVolumeClaims and extended resources are not shown. If two nodes on one host use separate disks of the same
   size, `top pool` counts them as one disk.
 - If a node needs more than 5 s to measure the disk usage of its pods, the node's storage usage is not shown.
-- Hollow nodes (simulated nodes that run no containers) do not serve the metrics endpoints.
-- The node metrics endpoints have no container filesystem or disk I/O metrics.
+
+"""#),
+  ManualPage(topic: "kubelet-api", aliases: ["kubelet"], chapter: "Operations", title: "The kubelet API", text: #"""
+# The kubelet API
+
+Each node agent (Keelson's kubelet) serves the kubelet API on HTTPS port 10250. Prometheus, metrics-server and log
+collectors use it with a service account token. This example reads the container metrics of the node `n1`:
+
+```sh
+kubectl create serviceaccount scraper
+kubectl create clusterrole scraper --verb=get --resource=nodes/metrics
+kubectl create clusterrolebinding scraper --clusterrole=scraper --serviceaccount=default:scraper
+kubectl get configmap kube-root-ca.crt -o jsonpath='{.data.ca\.crt}' > ca.crt
+IP=$(kubectl get node n1 -o jsonpath='{.status.addresses[?(@.type=="InternalIP")].address}')
+curl --cacert ca.crt -H "Authorization: Bearer $(kubectl create token scraper)" https://$IP:10250/metrics/cadvisor
+```
+
+If several nodes share an address, or if the port is in use under `keelson up`, a node agent uses a free port instead.
+The Node's `status.daemonEndpoints.kubeletEndpoint.Port` always has the actual port.
+
+## Endpoints
+
+| Path | Content | Subresource of `nodes` |
+|---|---|---|
+| `/metrics` | Running pods and containers, pod start duration, `kubelet_volume_stats_*`, certificate expiry, and the agent's process metrics | `metrics` |
+| `/metrics/cadvisor` | CPU time, throttling, memory, limits, OOM kills, threads and disk I/O per container; network traffic per pod | `metrics` |
+| `/metrics/resource` | CPU time and memory working set of the node, each pod and each container | `metrics` |
+| `/metrics/probes` | `prober_probe_total` | `metrics` |
+| `/metrics/proxy`, `/metrics/dns`, `/metrics/scheduler`, `/metrics/controller-manager` | The metrics of that component on the node's host, if it listens on its default port | `metrics` |
+| `/stats/summary` | CPU, memory, network, disk and volume usage, as JSON | `stats` |
+| `/logs/` | The files in the host's `/var/log`; symbolic links that lead out of it are not followed | `log` |
+| `/pods`, `/runningpods` | The node's pods, as a PodList | `pods` or `proxy` |
+| `/configz` | The agent's settings, as a KubeletConfiguration | `configz` or `proxy` |
+| `/healthz` | `ok` | `healthz` or `proxy` |
+| `/containerLogs/NAMESPACE/POD/CONTAINER` | A container's log | `proxy` |
+| `/exec/...`, `/attach/...`, `/portForward/...` | Streams to a pod | `proxy`, with the verb `create` |
+
+All other rows require the verb `get`. Unlike in Kubernetes, `get` on `nodes/proxy` never allows running commands. It does
+allow reading the specs and logs of all pods on the node, so grant monitoring tools `nodes/metrics` instead.
+
+The API server forwards every path in the table except the last two rows. This requires `get` on `nodes/proxy`:
+
+```sh
+kubectl get --raw /api/v1/nodes/n1/proxy/stats/summary
+```
+
+## Authentication and authorization
+
+The node agent sends a bearer token to an API server in a TokenReview, and checks the user's permission with a
+SubjectAccessReview. A client certificate must be signed by `agent-ca`. Only the API servers' certificate needs no
+SubjectAccessReview.
+
+| Status | Cause |
+|---|---|
+| 401 | The request has no credentials, or the token is invalid, expired or for another audience than the API server |
+| 403 | The user lacks the permission that the response names |
+| 429 | Too many requests are waiting for an API server |
+| 503 | No API server responded, and the result is not cached |
+
+The node agent caches up to 1024 results, so a revoked token or permission still works for a short time. To change
+these times, use `keelson up --agent-flag NAME=VALUE`:
+
+| Flag | Default | Cached result |
+|---|---|---|
+| `authentication-token-webhook-cache-ttl` | 2m | A token is valid |
+| `authorization-webhook-cache-authorized-ttl` | 5m | A request is allowed |
+| `authorization-webhook-cache-unauthorized-ttl` | 30s | A request is denied, or a token is invalid |
+
+## The serving certificate
+
+A node agent's certificate is signed by `agent-ca`, and is valid for the node's name and its IPv4 InternalIP. The
+`ca.crt` file that pods receive with their token contains both `api-ca` and `agent-ca`, so clients do not need to skip
+verification. No node gets a certificate for a name or an address of the `kubernetes` Service.
+
+## Limits
+
+- The pods in `/pods` have no owner references or creation timestamp.
+- `/logs/` does not support `?query=` or range requests, and does not read the systemd journal.
+- `/stats/summary` reports disk usage per pod, but not per container. There is no `container_fs_usage_bytes`.
 - The metrics of a container disappear when it exits. An OOM kill of the container's main process therefore appears in
   the pod status, but not in `container_oom_events_total`.
+- Hollow nodes (simulated nodes that run no containers) do not serve these endpoints.
 - API discovery does not list `nodes/proxy`, and admission webhooks are not called for `nodes/proxy` requests.
 
 """#),
@@ -7371,13 +7910,13 @@ The URL contains the current view and selection, so you can bookmark or share it
 setting of your system.
 
 The dashboard updates objects with API watches, which resume after a lost connection. While the dashboard is
-disconnected, a banner shows the time of the last update. Other data is polled while displayed: resource usage every 5
-seconds, alerts every 2 seconds, and store member status three times per second.
+disconnected, a banner shows the time of the last update. The dashboard polls other data, but only while that data is
+displayed: resource usage every 5 seconds, alerts every 2 seconds, and store member status three times per second.
 
 ## Access the dashboard from another machine
 
-In a cluster created with `keelson up`, the API server is reachable only from its own host. On another machine, open an
-SSH tunnel, and then open the sign-in link:
+In a cluster created with `keelson up`, the API server is reachable only from its own host. On the other machine, open
+an SSH tunnel to that host with this command, and then open the link that `keelson dashboard` printed:
 
 ```sh
 ssh -N -L 6443:127.0.0.1:6443 HOST
@@ -7398,8 +7937,8 @@ prompt.
 
 ## Connections in the Topology view
 
-The arrows are inferred from object specs; the dashboard does not measure traffic. The dashboard does not search
-ConfigMaps, Secrets or images for Service names.
+The Topology view draws connections as arrows, which it infers from object specs, not from measured traffic. A
+connection has no arrow if the Service name appears only in a ConfigMap, Secret or image.
 
 | Arrow | Meaning |
 |---|---|
@@ -7414,7 +7953,7 @@ recorded in the audit log. For example, a user with the `view` role in one names
 Scale, Restart or Delete buttons.
 
 The Why view, which diagnoses stuck objects, reads only objects that the user can list. Without cluster-wide access, the
-user sees the scheduler's message for an unschedulable pod instead of a per-node diagnosis.
+user sees the scheduler's message for an unschedulable pod instead of the reason why each node cannot run the pod.
 
 The Metrics view requires `get` permission on `services/proxy` in the `keelson-monitoring` namespace. The Store and
 Certificates views require this role:
@@ -7428,16 +7967,17 @@ kubectl create clusterrole page-health --verb=get --non-resource-url=/page/api/s
 A sign-in link can be used once, with any API server of the cluster, and expires after 5 minutes. A session expires after
 12 hours, or earlier if the user's certificate or token expires. To sign out, click your user name at the top of the page.
 
-To sign out all users, run `keelson store del /page/ --prefix`. Do this after you replace a compromised CA.
+To sign out all users, run `keelson store del /page/ --prefix`. Always run this command after you replace a compromised
+certificate authority (CA).
 
 The secret that authenticates a dashboard session has two parts. One part is a cookie (HttpOnly, Secure,
 SameSite=Strict). The other part is sent in the `Keelson-Page-Key` header, which other websites can neither read nor
 send. Every read and write request requires both parts, so the cookie alone does not grant access to `exec` or `proxy`.
 
 The API server never logs, audits or stores the session cookie or the `Keelson-Page-Key` header, and never forwards them
-to pods or extension API servers. For dashboard sessions and anonymous users, the API server adds
-`Content-Security-Policy: sandbox` to responses from pods and extension API servers. Scripts in those responses
-therefore cannot access the dashboard.
+to pods or extension API servers. The API server adds `Content-Security-Policy: sandbox` when it forwards a response
+from a pod or an extension API server to a dashboard session or an anonymous user. Scripts in those responses therefore
+cannot access the dashboard.
 
 ## Modify the dashboard
 
@@ -7457,11 +7997,12 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 - The dashboard shows at most 5,000 pods, 150 objects in the Topology view, and 20 objects in the Why view. It reports
   how many items are omitted.
 - The Logs view initially loads 500 lines and keeps at most 2,000. Lines are truncated to 4,000 characters.
-- The rollout timeline omits pods that were deleted while the dashboard was closed. It shows only the latest readiness
-  change of each pod.
+- The rollout timeline omits pods that were deleted while the dashboard was closed. The timeline shows only the latest
+  readiness change of each pod.
 - The ages of objects are calculated with the browser's clock.
 - If a connection is dropped without being closed, the dashboard detects the failure after 35 seconds.
-- A cluster can have at most 4,096 sessions and 4,096 unused sign-in links. Signing in requires the store to have quorum.
+- A cluster can have at most 4,096 dashboard sessions and 4,096 unused sign-in links. Signing in requires the store to
+  have quorum.
 - If the API server runs without `--cluster-dir`, the Certificates view lists only the certificates named in the API
   server's flags.
 - If you set up the store (Keelson's equivalent of etcd) manually, grant the API server access to all key prefixes that
@@ -7493,8 +8034,9 @@ The flags of `keelson apiserver` have the same names as those of kube-apiserver.
 | `--tls-min-version`, `--tls-cipher-suites` | Minimum TLS version, such as `VersionTLS13`, and allowed ciphers; for node agents, set the same flags with `--agent-flag` |
 | `--request-timeout`, `--log-level` | Request timeout and log verbosity |
 
-The `--apiserver-flag` values persist across restarts. Passing the option again replaces all earlier values. If a value
-is a file path, the file must exist at the same path on every control plane host.
+Values that you pass with `keelson up --apiserver-flag` persist across restarts. Passing `--apiserver-flag` in a later
+command replaces all of the saved values. If a value is a file path, the file must exist at the same path on every
+control plane host.
 
 To start an API server manually:
 
@@ -7505,20 +8047,22 @@ keelson apiserver --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.c
   --kubelet-client-certificate agents.crt --kubelet-client-key agents.key --kubelet-certificate-authority nodes.crt
 ```
 
-To forward requests to extension API servers, also set `--proxy-client-cert-file` and `--proxy-client-key-file`
-(`keelson help custom-resources`). To show all of the cluster's certificates in the web UI (`keelson help dashboard`),
-set `--cluster-dir`. Otherwise, the UI shows only the certificates that you pass to this API server.
+To forward requests to extension API servers, `keelson apiserver` needs `--proxy-client-cert-file` and
+`--proxy-client-key-file` (`keelson help custom-resources`). To show all of the cluster's certificates in the web UI
+(`keelson help dashboard`), set `--cluster-dir` to the cluster's data directory. Otherwise, the UI shows only the
+certificates that you pass to this API server.
 
-If you set a kube-apiserver security option that Keelson does not implement, the API server refuses to start. The same
-applies if you set the option as an environment variable, such as `KEELSON_ANONYMOUS_AUTH`.
+Keelson does not implement some kube-apiserver flags that restrict access, such as `--anonymous-auth`. The API server
+refuses to start if you set such a flag, either on the command line or as an environment variable, such as
+`KEELSON_ANONYMOUS_AUTH`.
 
 ## High availability and consistency
 
 API servers are stateless, so you can run any number of them. Each API server caches all keys under `/registry/` with a
 single watch on the store, and serves requests from that cache.
 
-A read without `resourceVersion` includes every write that any API server has already acknowledged. An API server never
-rejects a request based on outdated data in its cache. A client can resume a watch on any API server, including one that
+A read without `resourceVersion` includes every write that any API server has already acknowledged. An outdated cache
+never causes an API server to reject a valid request. A client can resume a watch on any API server, including one that
 has just started.
 
 ## Health checks and metrics
@@ -7560,13 +8104,13 @@ quorum. `/metrics` uses the metric names of kube-apiserver.
 
 ## Node authorization and Leases
 
-A node authenticates as the user `system:node:NAME` in the group `system:nodes`. It can read the objects that its pods
-use, and can update its own Node, its Lease and the status of its pods.
+A node authenticates as the user `system:node:NAME` in the group `system:nodes`. This user can read the objects that the
+node's pods use. It can update the node's own Node and Lease objects, and the status of the node's pods.
 
 A node that runs the Kubernetes kubelet is considered unreachable after 50 seconds without renewing its Lease in
-`kube-node-lease`. Keelson's node agents send heartbeats directly to the store instead, so their Leases are written only
-once. While a node sends heartbeats, the API server returns the current time as the Lease's `renewTime`. These
-`renewTime` changes produce no watch events.
+`kube-node-lease`. Keelson's node agent writes its Lease only once, and sends heartbeats directly to the store instead
+of renewing the Lease. While a node sends heartbeats, the API server returns the current time as the Lease's
+`renewTime`. These `renewTime` changes produce no watch events.
 
 ## API Priority and Fairness
 
@@ -7602,31 +8146,32 @@ As in Kubernetes, a seat is the capacity to execute one request at a time. An AP
 sum of `--max-requests-inflight` (default 400) and `--max-mutating-requests-inflight` (default 200). Priority levels get
 seats in proportion to their shares, and can borrow idle seats from levels that allow lending.
 
-Each request uses one seat. If no seat is free, the request waits in a queue of its priority level. If the queues are
-full or the wait exceeds a quarter of `--request-timeout`, the request fails with status 429 and a `Retry-After` header.
-Health checks and requests from the group `system:masters` are exempt.
+Each executing request uses one seat (one unit of the concurrency limit). If no seat is free, the request waits in a
+queue of its priority level. If the queues are full or the wait exceeds a quarter of `--request-timeout`, the request
+fails with status 429 and a `Retry-After` header. Health checks and requests from the group `system:masters` need no
+seat and are never queued.
 
-A request releases its seat when it starts waiting for a webhook, an extension API server, a node agent, watch events or
-a slow client.
+A request stops counting toward the concurrency limit (releases its seat) when it starts waiting for a webhook, an
+extension API server, a node agent, watch events or a slow client.
 
 ### CPU time
 
-An API server processes requests on one thread, so it also divides CPU time among the priority levels. The API server
-filters lists in chunks of 512 objects, encodes them in chunks of 128 objects or 128 KiB, and serves other requests
-between chunks. It also processes initial watch events, OpenAPI documents and request bodies larger than 16 KiB in
-chunks.
+An API server processes all requests on one thread. To keep one large request from delaying the others, it divides CPU
+time among the priority levels of API Priority and Fairness. The API server filters lists in chunks of 512 objects,
+encodes them in chunks of 128 objects or 128 KiB, and serves other requests between chunks. It also processes initial
+watch events, OpenAPI documents and request bodies larger than 16 KiB in chunks.
 
 Priority levels get CPU time in proportion to their `nominalConcurrencyShares`. Within a level, flows (groups of
-requests) are served round-robin. The `exempt` priority level gets CPU time as if it had 100 shares. Each priority level
-encodes at most four large protobuf list responses at a time, because each response stays in memory until it is
-complete.
+requests, such as one user's) are served round-robin. The `exempt` priority level gets CPU time as if it had 100 shares.
+A large list response in protobuf format stays in memory until it is fully encoded. The API server therefore encodes at
+most four such responses at a time for each priority level.
 
 ### Label indexes
 
 The API server indexes a label the first time a list request filters more than 512 objects with a selector such as
-`app=web`. That first request scans all the objects. Later list, watch and delete requests examine only the objects with
-the selected value. Each index covers one label of one kind. An API server starts with no indexes and creates at most
-32.
+`app=web`. That first request scans all the objects. Later list, watch and delete requests that select by that label
+examine only the objects with the requested label value. Each index covers one label of one kind. An API server starts
+with no indexes and creates at most 32.
 
 ### Flow control metrics
 
@@ -7651,19 +8196,19 @@ metric `keelson_apiserver_unreadable_keys`. Affected requests fail with status 5
 the key:
 
 - Requests for an object with an unreadable key fail, as do lists and new watches that would include it.
-- An unreadable Namespace, ResourceQuota, LimitRange, webhook configuration, admission policy or policy binding blocks
-  writes whose admission depends on it.
+- A write fails if admission control needs an object whose key is unreadable. That object can be a Namespace,
+  ResourceQuota, LimitRange, webhook configuration, admission policy or policy binding.
 - Evictions fail if a PodDisruptionBudget is unreadable.
-- An unreadable CustomResourceDefinition blocks requests for its custom resources.
+- Requests for custom resources fail if the key of their CustomResourceDefinition is unreadable.
 
-While an object's key is unreadable, open watches receive no events for that object. Either restore the key's value with
-`keelson store put`, or delete the object by name with `kubectl delete` or `keelson delete`. Deleting an unreadable
-object skips admission control, finalizers and the grace period. If the last segment of a key's path is not a valid
-object name, list requests still succeed. Delete such a key with `keelson store del`.
+While an object's key in the store is unreadable, open watches receive no events for that object. Either restore the
+key's value with `keelson store put`, or delete the object by name with `kubectl delete` or `keelson delete`. Deleting
+an unreadable object skips admission control, finalizers and the grace period. A key whose last path segment is not a
+valid object name is also unreadable, but does not make list requests fail. Delete such a key with `keelson store del`.
 
-An object written by an older Keelson version can contain an invalid value, such as a counter that exceeds 32 bits. A
-patch of that object must correct or remove the invalid field. Otherwise, the patch fails with status 422 and names the
-field.
+An object written by an older Keelson version can contain an invalid value, such as a number that is too large for a
+32-bit field in `status`. A patch of that object must correct or remove the invalid field. Otherwise, the patch fails
+with status 422 and names the field.
 
 If an API server crashes, its log shows the request or key that it was processing, for example
 `fatal: crashed while processing POST /api/v1/...`.
@@ -7685,18 +8230,18 @@ If an API server crashes, its log shows the request or key that it was processin
 | Consecutive Unicode combining marks | 128 | 400; 404 in a URL |
 
 Objects larger than 1,536 KiB are rejected by the store, not by the API server. To allow them, raise the store's
-`--max-request-bytes`. A dry run does not reach the store, so it accepts such an object. The other size and nesting
-limits for stored objects also apply to dry runs, controllers and `keelson apply`. If an existing object exceeds these
-limits, you can still read it, delete it, or update it without enlarging it.
+`--max-request-bytes`. A dry run does not reach the store, so it accepts such an object. The table's limits on the size
+and nesting depth of a stored object do apply to dry runs, and also to controllers and `keelson apply`. If an existing
+object exceeds one of these two limits, you can still read it, delete it, or update it without enlarging it.
 
 ## Limits
 
 - The API server does not encrypt individual resources such as Secrets. For encryption at rest, encrypt the store's files
   (`keelson help encryption`).
 - Secrets of the type `kubernetes.io/service-account-token` are not populated with a token. Use `kubectl create token`.
-- Creating a second ServiceCIDR does not add Service addresses.
-- To resume watches, each API server retains the last 20,000 changes, up to 32 MiB. A watch from an older resource
-  version fails with status 410, and the client must list the objects again.
+- Creating a second ServiceCIDR does not extend the range of cluster IPs for Services.
+- Each API server retains the last 20,000 changes, up to 32 MiB, so that clients can resume watches. A watch that starts
+  before the oldest retained change fails with status 410, and the client must list the objects again.
 - The API server buffers up to 256 KiB of unread data for each connection. It closes the connection if the client reads
   nothing for 30 seconds.
 - Request headers can be at most 1 MiB.
@@ -8087,6 +8632,7 @@ Run each of these tests with `Tests/EndToEnd/run --whole TEST`.
 |---|---|
 | `Bench/compare.py 'OLD COMMAND' 'NEW COMMAND'` | Runs a benchmark for two builds at the same time, and prints the ratios |
 | `Bench/buildbench.py OLD NEW` | Compares the CPU time of clean release builds of two commits |
+| `Bench/pullbench.py` | Compares the time to pull and unpack a 400 MiB image with containerd |
 | `swift run -c release httpbench` | Measures the server CPU time of one HTTP/2 request |
 | `swift run -c release registrybench` | Measures the CPU time to validate and prepare one write of an object |
 | `Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs` | Compares the IPVS proxy with `ipvsadm`, in QEMU |
@@ -8420,7 +8966,7 @@ recording rules. Dashboard panels that use the following metrics show no data:
 
 | Metrics | Reason |
 |---|---|
-| `go_*`, `rest_client_*`, `kubelet_pleg_*`, and `workqueue_*` of the API server | Keelson does not have these components |
+| `go_*`, `kubelet_pleg_*`, `rest_client_*` of the control plane, and `workqueue_*` of the API server | Keelson does not have these components |
 | `scheduler_*` | Pods are scheduled in batches; use `keelson_component_step_seconds` and `kube_pod_status_unschedulable` |
 | Kubelet runtime, storage and cgroup operations, pod workers, and volume counts | Not measured |
 | Prometheus chunks, syncs, intervals, body sizes, duplicates, and query quantiles | Not measured |
@@ -8475,7 +9021,7 @@ A rule group supports the fields `interval` (default 30s, minimum 1s), `labels`,
 rules are evaluated in order, and each rule can use the series that earlier rules recorded.
 
 An alerting rule supports `for`, `keep_firing_for`, `labels` and `annotations`. If a rule is invalid or its evaluation
-fails, its existing alerts are unchanged. The other rules are still evaluated.
+fails, the alerts that the rule already produced keep their current state. The other rules are still evaluated.
 
 Labels and annotations are Go templates. They support `$labels`, `$value`, variables, `if`, `with`, `range`, `printf`,
 comparisons, and Prometheus template functions such as `humanize`, `reReplaceAll` and `query`.
@@ -8500,8 +9046,8 @@ If the webhook URL contains a Service name, the request is sent to one of the Se
 
 Only an AlertmanagerConfig in the `keelson-monitoring` namespace may use a webhook URL that resolves to a loopback,
 link-local or cloud metadata address. In other namespaces, such a webhook is not called, and an Event reports the
-reason. This restriction also covers webhooks served by pods that run without containers (`--runtime process`), because
-those pods have loopback addresses.
+reason. This restriction also covers webhooks served by pods that run as host processes (on nodes started with
+`--runtime process`), because those pods have loopback addresses.
 
 ## Troubleshoot configuration errors
 
@@ -8517,7 +9063,7 @@ Each of these errors produces an Event on the AlertmanagerConfig:
 ## Retries and restarts
 
 If a webhook request fails or takes longer than 10 seconds, it is retried after 1 second. The delay doubles with each
-retry, up to one minute. Later notifications for the same webhook are queued in the meantime. If the webhook returns
+retry, up to one minute. Later notifications for the same webhook are queued during the retries. If the webhook returns
 status 400, 413 or 422, the notification is dropped.
 
 Active alerts and queued notifications are saved in `alerts.json` in the add-on's data directory, so the monitoring
@@ -8525,8 +9071,8 @@ process does not resend notifications when it restarts. After the process restar
 minutes while it collects new samples.
 
 A notification can be delivered twice if the webhook's response is lost, or if the monitoring process is killed before
-it records the delivery. A resolved notification can also be lost. This happens if the process is killed between sending
-a new alert and saving it in `alerts.json`, and the alert is resolved before the process restarts.
+it records the delivery. The process can also be killed after it sends a new alert but before it saves the alert in
+`alerts.json`. If that alert is resolved before the process restarts, the webhook is never notified of the resolution.
 
 ## Limits
 
@@ -8535,12 +9081,14 @@ a new alert and saving it in `alerts.json`, and the alert is resolved before the
   webhook in an AlertmanagerConfig. Keelson then sends the alerts to that URL every minute, in the Alertmanager API
   format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
-  can send webhook requests from the add-on's host to both local network and external addresses.
+  can send webhook requests from the add-on's host to any address on the local network or the internet.
 - Label and annotation templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The
   output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
-  total at most 64 MiB. Once the `monitoring` add-on reaches its `max-series` limit, it stores no new series.
-- The add-on reports at most 20 Events for each object update or rule group evaluation.
+  total at most 64 MiB. The `monitoring` add-on stores no new series once the number of series in memory reaches its
+  `max-series` setting.
+- Each update of a PrometheusRule or AlertmanagerConfig, and each evaluation of a rule group, produces at most 20
+  Events.
 - The notification queue of each webhook is limited to 16 MiB. If an alert fires and is resolved while the queue is
   full, the alert is never sent.
 
@@ -8580,12 +9128,12 @@ Change a setting with `keelson addon enable registry --set KEY=VALUE`.
 | Any client certificate for the Kubernetes API | Pull any image on port 5001 |
 | The service account token of a build pod | Pull any image, and push to repositories whose names start with the pod's namespace; see `keelson help builds` |
 
-The password is stored in the Secret `keelson-registry/registry`, and in `addons/registry/auth.json` in the cluster
-directory. Pods need no credentials to use any image in the registry, because nodes pull with their own client
-certificates.
+The password of the registry user `keelson` is stored in the Secret `keelson-registry/registry`, and in
+`addons/registry/auth.json` in the cluster directory. Pods need no credentials to use any image in the registry, because
+nodes pull with their own client certificates.
 
 The registry's TLS certificate is signed by the certificate authority (CA) of the Kubernetes API. Nodes do not trust
-this CA for other registries.
+certificates from this CA when they pull from any other registry.
 
 ## Push images with skopeo, Docker or buildah
 
@@ -8603,7 +9151,8 @@ kubectl -n keelson-registry get secret registry -o jsonpath='{.data.password}' |
 
 To use the registry's DNS name on a host, add the line `10.96.0.11 registry.keelson-registry.svc` to `/etc/hosts`.
 
-To push from a pod, you need only the password. Pods already have the CA certificate and can resolve the registry's name:
+To push from a pod, you need only the password of the registry user `keelson`. Pods already have the CA certificate and
+can resolve the registry's name:
 
 ```sh
 kubectl create secret generic push --from-file $R/auth.json
@@ -8622,9 +9171,9 @@ keelson registry collect        # run garbage collection immediately
 Garbage collection follows these rules:
 
 - Tagged images are kept, including all platforms of a multi-platform image.
-- After an untagged image was last pushed, pulled or tagged, it is kept for the `keep-untagged` duration.
-- After a client last uploaded or requested a blob, the blob is kept for the `push-window` duration, even if you delete
-  its image.
+- An untagged image is kept if it was pushed, pulled or tagged within the time set by the `keep-untagged` setting.
+- A blob is kept if a client uploaded or requested it within the time set by the `push-window` setting. This rule
+  applies even if you delete the blob's image.
 
 During garbage collection, pushes wait, but nodes can still pull images.
 
@@ -8633,27 +9182,30 @@ During garbage collection, pushes wait, but nodes can still pull images.
 If the registry pod is killed, completed pushes are preserved, but you must repeat unfinished pushes. When the registry
 pod starts, it repairs any partially written files.
 
-The registry pod starts without an image pull, because its image is built on the host and never garbage-collected. To
-rebuild this image from the host's current packages, run `keelson addon enable registry` again.
+The registry pod starts without an image pull, because the add-on builds the pod's image on the host where the pod runs.
+This image is never garbage-collected. To rebuild this image from the host's current packages, run
+`keelson addon enable registry` again.
 
 ## Limits
 
-- The cluster must run pods in containers (`--runtime containers`), and Service IP addresses must be reachable.
+- The cluster must run pods in containers (`--runtime containers`), and the nodes must be able to reach Service IP
+  addresses.
 - The registry runs on the control plane host where you enabled the add-on. If that host runs several nodes, the
-  registry uses the first. While that node is down or drained, you cannot push or pull images.
+  registry pod runs on the host's first node. While that node is down or drained, you cannot push or pull images.
 - Only the cluster's pods and nodes can reach the registry. From another machine, use `kubectl port-forward`, and map
   `registry.keelson-registry.svc` to 127.0.0.1 in `/etc/hosts`.
 - All registry clients share one password. To rotate it, disable the add-on and enable it again; the images are retained.
 - If you set `keep-untagged` to a duration, garbage collection deletes untagged images that have not been pulled for
   that long. This includes images that pods reference by digest.
-- With the default setting `keep-untagged=forever`, deleting a multi-platform image (its image index) does not delete
-  its per-platform images. Delete them separately.
-- If a push lasts longer than the `push-window` setting, the registry may reject its manifest. Incomplete uploads are
-  deleted after one day.
-- When its certificate is renewed, the registry rejects new requests while it waits up to 10 seconds for open requests
-  to complete.
+- With the default setting `keep-untagged=forever`, deleting a multi-platform image removes only the image index. Delete
+  the image for each platform separately.
+- If a push takes longer than the `push-window` setting, garbage collection can delete the uploaded blobs, and the
+  registry then rejects the image manifest. Incomplete uploads are deleted after one day.
+- When the registry's TLS certificate is renewed, the registry waits up to 10 seconds for open requests to complete.
+  During that time, it rejects new requests.
 - The registry catalog still lists a repository after all its images are deleted.
-- `keelson image push` pushes the image for this host's platform, not for other platforms.
+- `keelson image push` pushes an image only for the platform (operating system and CPU architecture) of the host where
+  you run the command.
 
 """#),
   ManualPage(topic: "builds", aliases: [], chapter: "Add-ons", title: "Build and deploy from a Dockerfile", text: #"""
@@ -8669,15 +9221,16 @@ keelson app new ./web --host web.example     # use an Ingress instead of a node 
 kubectl delete deployment,service,ingress -l app=web
 ```
 
-To deploy a change, run `keelson app new` again. The command never modifies an object that it did not create. Files that
-match `.dockerignore` are not uploaded to the cluster.
+To deploy a change, run `keelson app new` again. The command modifies only Kubernetes objects that it created. Files
+that match `.dockerignore` are not uploaded to the cluster.
 
-You need the `edit` role in the namespace. The command requires the `registry` and `pipelines` add-ons. If you are the
-cluster administrator on a control plane host, the command enables these add-ons automatically. `--host` requires
-Ingress to be enabled; see `keelson help ingress`.
+To run `keelson app new`, you need the `edit` role in the target namespace. The command also requires the `registry` and
+`pipelines` add-ons. If you are the cluster administrator on a control plane host, the command enables these add-ons
+automatically. `--host` requires Ingress to be enabled; see `keelson help ingress`.
 
-If the Deployment has a canary or blue-green strategy (`keelson help canaries`), the command prints each rollout step.
-The command returns when the rollout finishes or needs manual promotion. After a rollback, the exit code is 1.
+If the Deployment has a canary or blue-green strategy (`keelson help canaries`), `keelson app new` prints each rollout
+step. The command returns when the rollout finishes or needs manual promotion. If the rollout is rolled back, the
+command exits with code 1.
 
 To build every Git commit automatically, see `keelson help pipelines`.
 
@@ -8710,37 +9263,40 @@ keelson addon enable pipelines --set mirror=https://mirror.example:5000
 Each build runs as a Job in your namespace. The Job runs a copy of the host's `buildah`, with `--isolation chroot` and the
 `vfs` storage driver. The build pod meets the `baseline` Pod Security Standard:
 
-- The pod is not privileged. It has no host devices, no host directories and no token for the Kubernetes API.
-- The pod sets `hostUsers: false`, so root in the pod does not map to any user account on the host.
-- Within its user namespace, the pod has the capabilities `SYS_CHROOT`, `SETUID`, `SETGID` and `SETFCAP`. The last three
-  let buildah create a nested user namespace for `RUN` instructions.
-- The containers set `allowPrivilegeEscalation: false`. The seccomp profile is `keelson.dev/builds` for the buildah
-  container and `RuntimeDefault` for the others.
+- The build pod is not privileged. It has no host devices, no host directories and no token for the Kubernetes API.
+- The build pod sets `hostUsers: false`, so root in the pod does not map to any user account on the host.
+- Within its user namespace, the build pod has the capabilities `SYS_CHROOT`, `SETUID`, `SETGID` and `SETFCAP`. The last
+  three let buildah create a nested user namespace for `RUN` instructions.
+- The build pod's containers set `allowPrivilegeEscalation: false`. The seccomp profile is `keelson.dev/builds` for the
+  buildah container and `RuntimeDefault` for the others.
 
 ## Registry access
 
 Build pods do not receive the registry password. They connect to `gateway.keelson-pipelines.svc`, a registry proxy in
-the `pipelines` add-on. The pods authenticate with a service account token for the audience `keelson.dev/registry`.
+the `pipelines` add-on. The pods authenticate to this proxy with a service account token for the audience
+`keelson.dev/registry`.
 
-With this token, a pod can pull any image, and can push to repositories whose names start with the pod's namespace. For
-example, a pod in the namespace `shop` can push `shop/web`. The token does not allow deleting images.
+With a service account token for `keelson.dev/registry`, a pod can pull any image from the cluster's registry, and can
+push to repositories whose names start with the pod's namespace. For example, a pod in the namespace `shop` can push
+`shop/web`. The token does not allow deleting images.
 
-A user who can create pods in a namespace can therefore overwrite that namespace's image tags. For this reason, Keelson
-deploys built images by digest.
+Any pod can request a token for the registry, so a user who can create pods in a namespace can overwrite that
+namespace's image tags. For this reason, Keelson deploys built images by digest.
 
 ## Limits
 
 - Build Jobs run only on the machine where you enabled the `pipelines` add-on. Builds require Linux 5.19 or later.
 - Build pods are rejected in namespaces that enforce the `restricted` Pod Security Standard. If a namespace has a CPU or
-  memory quota, add a LimitRange that sets default requests and limits.
+  memory quota, add a LimitRange that gives build pods default requests and limits.
 - Built images have no layer history for `docker history`.
-- There is no build cache. Builds need disk space for one full copy of the base image per layer (buildah's `vfs` storage
-  driver).
+- There is no build cache. Builds use buildah's `vfs` storage driver, which needs disk space for one full copy of the
+  base image per layer.
 - buildah 1.28 in Debian 12 does not support here-documents, and `COPY --link` is treated as a plain `COPY`.
 - buildah 1.28 discards files that a `RUN` instruction writes to a previously declared `VOLUME`, so put `VOLUME` last.
-- If `RUN --mount` has a relative `target`, the Dockerfile must set `WORKDIR`, even if the base image sets it.
-- Build secrets and user IDs above 65535 are unsupported. Builds cannot use passwords or CA certificates for other
-  registries.
+- If `RUN --mount` has a relative `target`, the Dockerfile must contain a `WORKDIR` instruction, even if the base image
+  sets a working directory.
+- User IDs above 65535 are not supported, and neither are build secrets. You cannot give a build a password or CA
+  certificate for a registry outside the cluster.
 - The source directory is limited to 500,000 files and 8 GiB. A build times out after one hour.
 - If you interrupt `keelson app new`, the build continues in the cluster, but the image is not deployed.
 
@@ -8772,15 +9328,17 @@ keelson pipeline run web --revision v1.2     # run the pipeline for a commit, ta
 keelson pipeline approve web                 # approve a release, if deploy.approval is Manual
 ```
 
-The `keelson pipeline` subcommands `logs`, `run` and `approve` show the progress of a release (one run of the Pipeline).
-They return when the release finishes, needs approval, or waits for you to promote a canary rollout. If the release
-fails or a newer release supersedes it, they exit with code 1.
+`keelson pipeline logs` shows the progress of a release (one run of the Pipeline). `keelson pipeline run` and
+`keelson pipeline approve` do the same after they start or approve a release. All three commands return when the release
+finishes, needs approval, or waits for you to promote a canary rollout. If the release fails or a newer release
+supersedes it, they exit with code 1.
 
 ## Releases and stages
 
-Each release has a Release object, named `web-1`, `web-2` and so on. The status of a Release contains the commit and its
-author, the image digest, and the start and end time of each stage. The Pipeline's status and `keelson dashboard` show
-the status of the latest Release. To cancel a release, delete the Release object.
+Each release has a Release object named after the Pipeline: `web-1`, `web-2` and so on for the Pipeline `web`. The
+status of a Release contains the commit and its author, the image digest, and the start and end time of each stage. The
+Pipeline's status and `keelson dashboard` show the status of the latest Release. To cancel a release, delete the Release
+object.
 
 | Stage | Action |
 |---|---|
@@ -8792,13 +9350,13 @@ the status of the latest Release. To cancel a release, delete the Release object
 
 For details of the `build` stage, see `keelson help builds`.
 
-Only one release of a Pipeline builds and tests at a time. When a release starts to deploy, older unfinished releases are
-marked `Superseded`.
+Only one release of a Pipeline at a time can be in the build or test stages. When a release starts to deploy, older
+unfinished releases are marked `Superseded`.
 
 ## Failures and notifications
 
-A failure is reported in the status of the Release, in an Event on the Pipeline, and to the `notify` webhook. The report
-includes up to 20 lines from the end of the log:
+A failed release is reported in the status of the Release, in an Event on the Pipeline, and to the webhook in the
+Pipeline's `notify` field. The report includes up to 20 lines from the end of the failed container's log:
 
 ```text
 web-2: test-unit failed: container test exited with code 1
@@ -8806,9 +9364,9 @@ commit 3f9c0a17be42 by Ada Lovelace <ada@example.org>: Round prices down
 cart.test.js:12: expected 20, got 19
 ```
 
-The webhook receives a POST request with the status of the Release as JSON. The body also contains `version` (always 1),
-`namespace`, `pipeline`, `release` and `text` (the failure report). Keelson retries a failed request for about one
-minute, and then records a `WebhookFailed` Event.
+The webhook in the Pipeline's `notify` field receives a POST request with the status of the Release as JSON. The body
+also contains `version` (always 1), `namespace`, `pipeline`, `release` and `text` (the failure report). Keelson retries
+a failed request for about one minute, and then records a `WebhookFailed` Event.
 
 ## Pipeline spec reference
 
@@ -8835,17 +9393,17 @@ minute, and then records a `WebhookFailed` Event.
 
 ## Deploy with a canary
 
-Add a rollout strategy annotation to the Deployment, or set `deploy.kind: Rollout`; see `keelson help canaries`. The
-`deploy` stage then reports the rollout steps, and succeeds when the new version receives all traffic. If the new
-version fails the canary analysis and is rolled back, the release fails and reports the reason.
+Add a rollout strategy annotation to the Deployment, or set `deploy.kind: Rollout` in the Pipeline; see
+`keelson help canaries`. The `deploy` stage then reports the rollout steps, and succeeds when the new version receives
+all traffic. If the new version fails the canary analysis and is rolled back, the release fails and reports the reason.
 
 To continue a canary rollout that is waiting at a `pause` step, run `keelson rollout promote`, not
 `keelson pipeline approve`.
 
 ## Trigger a pipeline on git push
 
-If you run your own Git server, add `keelson pipeline run web` to the repository's `hooks/post-receive` script. `git push`
-then prints the progress of the release.
+If you run your own Git server, add `keelson pipeline run PIPELINE` to the repository's `hooks/post-receive` script.
+`git push` then prints the progress of the release.
 
 If you use a Git hosting provider, send its push webhook to the pod that polls the repository. The commands below expose
 this pod through an Ingress. The webhook needs no secret, because it only triggers a check for new commits.
@@ -8862,23 +9420,24 @@ Git commands, builds, tests and webhook requests run in pods in the Pipeline's n
 namespace's quotas and policies, and have no token for the Kubernetes API. Only the containers that run Git can read the
 repository's Secret.
 
-The `edit` and `view` roles include Pipelines and Releases. A user with write access to Pipelines can use the Secrets in
-the namespace and change the images of its Deployments. A user with write access to a Release can approve it.
+The `view` ClusterRole grants read access to Pipelines and Releases, and `edit` also grants write access. A user with
+write access to Pipelines can use the Secrets in the namespace and change the images of its Deployments. A user with
+write access to a Release can approve it.
 
 ## Limits
 
 - Keelson does not host Git repositories.
 - A Pipeline watches one branch. If several commits are pushed between two polls of the repository, only the latest is
   released.
-- Submodules and Git LFS files are not fetched. The checkout is a shallow clone without history, unless you specify an
-  abbreviated commit hash or the Git server does not support shallow clones.
+- Submodules and Git LFS files are not fetched. The checkout is a shallow clone without history. The history is fetched
+  only if you specify an abbreviated commit hash, or if the Git server does not support shallow clones.
 - Tests run sequentially in the Pipeline's namespace. A Pipeline can have at most 32 tests.
 - Pipeline names are limited to 30 characters, and test names to 15.
 - To roll back failed rollouts automatically, annotate the Deployment with `keelson.dev/revert-on-failure: "true"`
-  (`keelson help rollouts`). To roll back manually, rebuild the older commit with `keelson pipeline run` and
-  `--revision`.
-- If you run `kubectl apply` on the workload's manifest, the manifest's image replaces the one that the pipeline
-  deployed.
+  (`keelson help rollouts`). To roll back manually, rebuild the older commit with
+  `keelson pipeline run PIPELINE --revision COMMIT`.
+- If you run `kubectl apply` on the manifest of a workload that a pipeline updates, the manifest's image replaces the
+  one that the pipeline deployed.
 - Deleting a Release does not delete its image from the registry.
 - `keelson addon disable pipelines` deletes the pipeline Jobs and their logs, but retains your Pipelines and Releases.
 
@@ -8899,17 +9458,18 @@ keelson rollout status web                     # wait until it finishes; exit co
 keelson rollout undo web                       # roll back to the previous version, skipping all steps and checks
 ```
 
-With `keelson.dev/strategy=canary`, the new version receives 10% of the traffic until you promote it. With `blueGreen`,
-all new pods start, but receive no traffic until you promote them.
+With the annotation `keelson.dev/strategy=canary`, the new version receives 10% of the traffic until you run
+`keelson rollout promote`. With `blueGreen`, all new pods start, but receive no traffic until you run that command.
 
 You do not need a service mesh or a second Service. The add-on sets traffic weights on every Service that selects the pods.
 The weights also apply to Ingresses that route to those Services.
 
 The version that was running before the rollout is the stable version. All its pods keep running during the rollout, so
-a rollback does not wait for pods to start. After the rollout ends, the old pods are deleted with a delay of
-`scaleDownDelaySeconds` (default 30). An open connection continues to use its pod until that pod terminates.
+a rollback does not wait for pods to start. After a successful rollout, these pods run for another
+`scaleDownDelaySeconds` (default 30) and are then deleted. An open connection continues to use its pod until that pod
+terminates.
 
-The rollout steps are skipped when a Deployment is first created, and whenever the stable version has no ready pods.
+The add-on deploys a version without steps if the Deployment is new or if the stable version has no ready pods.
 
 ## Configure a strategy
 
@@ -8944,8 +9504,8 @@ metadata:
 | `analysis.startingStep` | The step (counted from 0) at which the checks start; by default, they start when the new version first receives traffic |
 | `canaryService` | An existing Service that routes only to the new version, once its pods are ready |
 
-A `setWeight` step sets the percentage of traffic that the new version receives. The step first waits for enough new
-pods to be ready: for `setWeight: 25`, that is 25% of `replicas`.
+A `setWeight` step sets the percentage of traffic that the new version receives. For example, `setWeight: 25` waits
+until the new version has 25% of `replicas` ready, and then sends it 25% of the traffic.
 
 | Field in `blueGreen` | Description |
 |---|---|
@@ -8954,9 +9514,9 @@ pods to be ready: for `setWeight: 25`, that is 25% of `replicas`.
 | `prePromotionAnalysis`, `postPromotionAnalysis` | Checks that run before and after the traffic switch |
 | `previewService` | An existing Service that routes only to the new version, once its pods are ready |
 
-The fields `activeService`, `stableService`, `trafficRouting`, `maxSurge` and `maxUnavailable` are accepted but ignored.
-An unknown field is an error, which `kubectl get rollouts` shows. New versions are not rolled out until you fix the
-error.
+In a strategy, the fields `activeService`, `stableService`, `trafficRouting`, `maxSurge` and `maxUnavailable` are
+accepted but ignored. An unknown field is an error, which `kubectl get rollouts` shows. New versions are not rolled out
+until you fix the error.
 
 Changing the strategy does not affect a rollout that is already in progress.
 
@@ -8965,8 +9525,8 @@ Changing the strategy does not affect a rollout that is already in progress.
 Each entry in the `metrics` list of an analysis is a check that the new version must pass. In status messages, the word
 `gate` means a check. A check is either a Prometheus query or a Job.
 
-A **query** requires the `monitoring` add-on. Every value in the query result must satisfy `successCondition`, a single
-comparison such as `result > 0.95`. **An empty result, NaN, or no response within 4 seconds counts as a failed
+A **query** check requires the `monitoring` add-on. Every value in the query result must satisfy `successCondition`, a
+single comparison such as `result > 0.95`. **An empty result, NaN, or no response within 4 seconds counts as a failed
 measurement.**
 
 | Field of a query check | Description | Default |
@@ -8975,8 +9535,9 @@ measurement.**
 | `count` | Number of successful measurements required to pass | 1 |
 | `failureLimit` | Number of failed measurements that are tolerated | 0 |
 
-A **Job** check runs once, and passes if the Job completes successfully. By default, the Job is not retried and times
-out after the Deployment's `progressDeadlineSeconds`. The Job's log is retained until the next rollout.
+A **Job** check runs once, and passes if the Job completes successfully. By default, the Job has a `backoffLimit` of 0
+(no retries), and its timeout is the Deployment's `progressDeadlineSeconds`. The Job's log is retained until the next
+rollout.
 
 In queries and Jobs, `{{canary}}` is replaced with the name of the new ReplicaSet, `{{stable}}` with the name of the
 stable ReplicaSet, and `{{namespace}}` with their namespace.
@@ -8987,8 +9548,9 @@ The new version is **rolled back** if a check fails, if you run `keelson rollout
 within `progressDeadlineSeconds`. The traffic weight of the new version is immediately set to 0, and the pod template is
 reverted to the stable version.
 
-After a rollback, `kubectl get rollouts` shows `Degraded` until you deploy another version or clear the failure with
-`keelson rollout promote`. To retry the failed version, apply its manifest again.
+After a rollback, `kubectl get rollouts` shows `Degraded` until you deploy another version or run
+`keelson rollout promote`. In this state, `promote` only clears the `Degraded` status. To retry the failed version,
+apply its manifest again.
 
 ## Use a Rollout object
 
@@ -9018,7 +9580,7 @@ spec:                           # the same as a Deployment spec, except for the 
 ```
 
 If you create a Rollout, the add-on generates a Deployment with the same name. If you annotate a Deployment, the add-on
-generates a Rollout that reports the status. In both cases, edit and scale only the object that you created.
+generates a Rollout that reports the status. Do not edit or scale the generated object.
 
 ## Use kubectl with an annotated Deployment
 
@@ -9037,25 +9599,26 @@ are not rolled out until the process is running again.
 
 If you disable the add-on or remove the `keelson.dev/strategy` annotation, the Deployment uses standard rolling updates
 **without analysis checks**. A rollout that is in progress also completes as a standard rolling update. To roll it back
-instead, run `keelson rollout abort` first.
+instead, run `keelson rollout abort` before you disable the add-on or remove the annotation.
 
 After you disable the add-on, changes to a Rollout object have no effect, but its Deployment keeps running.
 
 ## Limits
 
-- A Service splits new connections by weight, whereas an Ingress splits requests. Headless Services ignore the weights;
-  for other exceptions, see `keelson help services`.
-- The cluster must have capacity for twice the number of replicas.
+- Traffic weights apply to each new connection to a Service, and to each request through an Ingress. Headless Services
+  ignore the weights; `keelson help services` lists the other cases in which weights do not apply.
+- During a rollout, both versions run, so the cluster needs capacity for twice the Deployment's replicas.
 - Deployments with the `Recreate` strategy are not supported.
-- A Service that is created or replaced during a rollout briefly has no traffic weights.
+- If you create or replace a Service during a rollout, it briefly routes to both versions without traffic weights.
 - If a tool such as a GitOps controller continuously reapplies your manifests, a version that was rolled back is rolled
   out again each time.
-- `kubectl rollout undo` also restores the strategy annotation of the target revision. If that revision had no such
-  annotation, the annotation is removed from the Deployment.
+- `kubectl rollout undo` restores both the pod template and the `keelson.dev/strategy` annotation of the target
+  revision. If that revision had no such annotation, the annotation is removed from the Deployment.
 - Permission to annotate a Deployment also lets a user run any Job in that namespace, because the strategy annotation
   can define a Job as an analysis check.
-- A Prometheus query in an analysis can read the metrics of all namespaces, as any pod can.
-- AnalysisTemplates, experiments, header-based routing and a user-defined `workloadRef` are not supported.
+- A Prometheus query in an analysis can read the metrics of all namespaces. Every pod has the same access.
+- These Argo Rollouts features are not supported: AnalysisTemplates, experiments, header-based routing, and
+  `workloadRef` in a Rollout manifest.
 - Each list of steps or checks can have at most 100 entries.
 
 """#),
@@ -9065,7 +9628,7 @@ After you disable the add-on, changes to a Rollout object have no effect, but it
 Keelson accepts the files, commands and APIs of several other orchestrators, and translates them into ordinary
 Kubernetes objects. One scheduler places all workloads, and `kubectl`, `keelson why` and `keelson top` show all of them.
 
-For example, these two commands replace Docker Machine, Swarm and Compose:
+The following two commands replace Docker Machine, Swarm and Compose:
 
 ```sh
 keelson fleet apply hosts.yaml              # prepare the hosts and join them into a cluster
@@ -9082,8 +9645,8 @@ keelson stack deploy -c compose.yaml shop   # deploy to that cluster, using its 
 | Ansible, Puppet, Salt | configure hosts declaratively | `keelson fleet` for hosts, `keelson apply` for applications | `fleet`, `apply` |
 | Borg | run services and batch jobs in one cluster | pod priorities and preemption | `scheduler` |
 
-The Compose and Swarm commands need no add-on or other server component. The `offers` (Mesos) and `marathon` add-ons do
-not depend on each other, and each runs one process.
+Keelson's commands for Compose and Swarm, such as `keelson compose` and `keelson stack`, need no add-on or other server
+component. The `offers` (Mesos) and `marathon` add-ons do not depend on each other, and each runs one process.
 
 ## Equivalent concepts
 
@@ -9104,8 +9667,8 @@ not depend on each other, and each runs one process.
 Two pods that request the same host port never run on the same node, even if different tools created them.
 
 Change an object with the tool that created it. For example, the Marathon add-on immediately reverts `kubectl scale` on
-the Deployment of a Marathon app. If you edit a field that the Compose or Swarm commands manage, the next deploy
-overwrites your edit.
+the Deployment of a Marathon app. If you edit a field that `keelson compose up` or `keelson stack deploy` manages, the
+next run of that command overwrites your edit.
 
 ## Configuration management tools
 
@@ -9183,19 +9746,20 @@ keelson compose up --dry-run > shop.yaml    # convert to manifests, including se
 
 ## Start and stop a project
 
-Without `-d`, `up` streams the logs after all services have started, and Ctrl-C removes the services. If `up` fails,
-services that have already started keep running. Inspect them with `keelson compose logs` and `keelson why`. You can
-safely run `up` again at any time.
+Without `-d`, `keelson compose up` streams the logs after all services have started, and Ctrl-C removes the services. If
+`up` fails, services that have already started keep running. Inspect them with `keelson compose logs` and `keelson why`.
+You can safely run `up` again at any time.
 
 To run tests in CI, use `keelson compose up --exit-code-from SERVICE`. When that service exits, the command removes all
 services and returns the service's exit code.
 
-If the directory DIR contains a Compose file, `keelson app new DIR` is equivalent to `compose up --build --wait`.
+If the directory DIR contains a Compose file, `keelson app new DIR` is equivalent to
+`keelson compose up --build --wait`.
 
-`down` removes the services that the Compose files declare for the active profiles. To remove the project's other
-services too, add `--remove-orphans`. `down -v` deletes a named volume only if the Compose files declare it and it is no
-longer in use. As in Docker, `keelson compose -p NAME down` without `-f` reads no Compose file and removes the entire
-project.
+`keelson compose down` removes the services that the Compose files declare for the active profiles. To remove the
+project's other services too, add `--remove-orphans`. `down -v` deletes a named volume only if the Compose files declare
+it and it is no longer in use. As in Docker, `keelson compose -p NAME down` without `-f` reads no Compose file and
+removes the entire project.
 
 ## Supported file formats
 
@@ -9204,8 +9768,8 @@ Keelson reads Compose file formats 1, 2 and 3 and the Compose Specification, inc
 `COMPOSE_FILE`, `COMPOSE_PROJECT_NAME` and `COMPOSE_PROFILES`. The path of a mount, build context or `env_file` can use
 Windows separators, such as `.\site`.
 
-Every unsupported key is reported with its file and line. A warning means that the key is ignored. An error means that
-no service is started:
+Keelson reports every unsupported key in a Compose file, with the file name and line number. A warning means that the
+key is ignored. An error means that no service is started:
 
 ```text
 warning: compose.yaml:7: ulimits: has no effect: containers inherit the node's limits
@@ -9231,16 +9795,17 @@ Error: compose.yaml:12: ipv4_address: not supported: use the service name instea
 | `build` | An image in the cluster's registry; see `keelson help builds`. |
 | `labels` | Annotations. |
 
-`down` deletes the namespace if `up` created it and it contains no other objects.
+`keelson compose down` deletes the project's namespace if `keelson compose up` created that namespace and no other
+objects remain in it.
 
-`up` builds a service's image only on the first run. To rebuild the image, run `compose build` or `compose up --build`.
-If the Dockerfile does not exist, the service's `image` is pulled instead.
+`keelson compose up` builds a service's image only on the first run. To rebuild the image, add `--build` or run
+`keelson compose build`. If the Dockerfile does not exist, the service's `image` is pulled instead.
 
 ### Names
 
-The service `my_db` has the Kubernetes name `my-db`, and both names resolve in DNS. Names such as `a_b` and `a-b`
-therefore conflict, and the second one is rejected. The names of projects, volumes, networks, secrets and configs can
-conflict in the same way.
+The service `my_db` has the Kubernetes name `my-db`, and both names resolve in DNS. Two services such as `a_b` and `a-b`
+would have the same Kubernetes name, so the second service is rejected. The names of projects, volumes, networks,
+secrets and configs can conflict in the same way.
 
 ### Workload kinds
 
@@ -9254,25 +9819,25 @@ The first matching row determines the kind of workload that runs a service:
 | is a dependency of another service, and has no `command`, `entrypoint` or `build` | Deployment |
 | matches none of the rows above | Job |
 
-A Job has no time limit. After a Job finishes, it does not run again until the next `up`.
+A service that runs as a Job has no time limit. A finished Job does not run again until the next `keelson compose up`.
 
 ### Anonymous volumes
 
-An anonymous volume is a PVC. It is kept when the service restarts or you run `up` again, and is deleted by `down`. To
-find the `VOLUME` paths of an image, `up` briefly runs a pod named `SERVICE-inspect`.
+An anonymous volume is a PVC. It is kept when the service restarts or you run `keelson compose up` again, and is deleted
+by `keelson compose down`. To find the `VOLUME` paths of an image, `up` briefly runs a pod named `SERVICE-inspect`.
 
-Each replica has its own directory in the PVC, and keeps that directory when the service is restarted, recreated or
-scaled. If a service has anonymous volumes and several replicas, its Deployment becomes a StatefulSet, or its Job
-becomes an Indexed Job. `volumes_from` mounts the directory of the first replica.
+Each replica of a service has its own directory in the anonymous volume's PVC, and keeps that directory when the service
+is restarted, recreated or scaled. If a service has anonymous volumes and several replicas, its Deployment becomes a
+StatefulSet, or its Job becomes an Indexed Job. `volumes_from` then shares only the first replica's directory.
 
 ## Upgrade from an earlier release
 
 A container started by an earlier Keelson release might have no volume at the image's `VOLUME` path. The data at that
-path is then stored inside the container. `up` prints a warning, and replaces that container only if you add
-`--force-recreate`. Save the data with `kubectl cp` first.
+path is then stored inside the container. `keelson compose up` prints a warning, and replaces that container only if you
+add `--force-recreate`. Save the data with `kubectl cp` first.
 
-`up` refuses to scale a service whose anonymous volume was created by an earlier Keelson release. To scale the service,
-first save the data and run `down`.
+`keelson compose up` refuses to scale a service whose anonymous volume was created by an earlier Keelson release. To
+scale the service, first save the volume's data and run `keelson compose down`.
 
 ## Limits
 
@@ -9283,18 +9848,20 @@ first save the data and run `down`.
 - An image's `HEALTHCHECK` is not run. A service without a `healthcheck` is considered healthy as soon as it is running.
 - If a service has anonymous volumes and several replicas, the service name can have at most 52 characters. Its replicas
   have the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.
-- `up` starts services in `depends_on` order, creates volumes for an image's `VOLUME` paths, and copies the image's
-  files into new volumes. If you apply the manifests from `--dry-run` instead, these steps are skipped. After a reboot,
-  all services start at the same time.
-- Copying files into a new volume requires `sh` and `cp` in the image. If either is missing, `up` prints a warning.
+- `keelson compose up` starts services in `depends_on` order, creates volumes for an image's `VOLUME` paths, and copies
+  the image's files into new volumes. If you apply the output of `keelson compose up --dry-run` instead, these steps are
+  skipped. After a reboot, all services start at the same time.
+- To copy an image's files into a new volume, `keelson compose up` needs `sh` and `cp` in the image. It prints a warning
+  if either is missing.
 - Most `sysctls` work only if the node allows them, for example with
   `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
 - A service name or alias that contains a dot or starts with a digit does not resolve in DNS. An alias cannot refer to
   different services on different networks.
 - Projects cannot share volumes. To reach a service in another project, use the hostname `SERVICE.PROJECT`.
-- After `down`, the next `up` builds the images again. The old images stay in the registry.
-- The subcommands `exec` and `run` are not supported; use kubectl. Instead of `restart`, use `up --force-recreate`. Instead
-  of `pull`, set `pull_policy: always`.
+- After `keelson compose down`, the next `keelson compose up` builds the images again. The old images stay in the
+  registry.
+- `keelson compose` has no `exec` or `run` subcommand; use kubectl. Instead of `restart`, use `up --force-recreate`.
+  Instead of `pull`, set `pull_policy: always`.
 - The maximum sizes are 500 services per project, 4 MiB per Compose file, 1 MiB per secret and 2,000 ports per port range.
 
 """#),
@@ -9323,11 +9890,11 @@ keelson stack deploy -c stack.yaml shop
 | `node` | `ls`, `ps`, `inspect`, `update`, `rm` |
 | `secret`, `config` | `create`, `ls`, `inspect`, `rm` |
 
-Use `--help` to list the flags of a subcommand. `--format` accepts Go templates. The exit code is 125 for an invalid flag,
-and 1 for any other failure.
+To list the flags of a subcommand, add `--help`, as in `keelson service create --help`. `--format` accepts Go templates.
+The exit code is 125 for an invalid flag, and 1 for any other failure.
 
-Keelson reads stack files and `.env` as it does for Compose (`keelson help compose`). Each ignored key produces a
-warning with its line number.
+Keelson reads stack files and `.env` as it does for Compose (`keelson help compose`). If Keelson ignores an unsupported
+key in a stack file, it prints a warning with the line number.
 
 `keelson init` and `keelson join` replace `docker swarm init` and `docker swarm join`. To prepare, add and remove hosts, see
 `keelson help hosts` and `keelson help fleet`.
@@ -9349,13 +9916,14 @@ warning with its line number.
 | Health check | A readiness probe and a liveness probe. |
 | Secret, config | A Secret or ConfigMap in the namespace `swarm`. |
 
-When you deploy a service, Keelson creates an immutable copy of each of its secrets and configs in the service's
-namespace. Copies of earlier versions remain until you remove the secret or config, for example with
-`keelson secret rm`.
+When you deploy a service, Keelson creates an immutable copy of each secret and config that the service uses. The copies
+are in the service's namespace. Copies of earlier versions remain until you remove the secret or config, for example
+with `keelson secret rm`.
 
 Within a stack, a service name and its aliases resolve to the IP addresses of the service's healthy tasks (pods).
-Clients in the stack can connect to any port. If a client, such as nginx, caches DNS results, the service that it calls
-needs a stable virtual IP. To get one, list that service's ports under `expose` or use `--expose`.
+Clients in the stack can connect to any port of those tasks. If a client, such as nginx, caches DNS results, the service
+that it calls needs a stable virtual IP. To get one, list that service's ports under `expose` in the stack file, or use
+`keelson service create --expose`.
 
 The names `a_b` and `a-b` map to the same Kubernetes name. Keelson rejects a stack, service, volume or network whose
 name conflicts in this way. As in Swarm, deleting a task deletes the data in the image's `VOLUME` paths, unless a named
@@ -9365,12 +9933,12 @@ volume is mounted there.
 
 An update drops no requests if all of these conditions are true:
 
-- The service has a health check.
-- The service's tasks finish their open requests after SIGTERM.
-- The service has at least two replicas, or uses the update order `start-first`.
+- The service that you update has a health check.
+- The application in the service finishes its open requests when it receives SIGTERM.
+- The service that you update has at least two replicas or uses the update order `start-first`.
 
 Unlike in Swarm, you can change the content of a stack's config or secret without renaming it. Deploying the new content
-replaces the tasks that use it. `service rollback` restores the previous content.
+replaces the tasks that use it. `keelson service rollback` restores the previous content.
 
 | Key in `update_config` or `rollback_config` | Effect |
 |---|---|
@@ -9379,40 +9947,45 @@ replaces the tasks that use it. `service rollback` restores the previous content
 | `failure_action: pause` | The update pauses until the failed task is ready. The `keelson` command, if still running, exits with code 1. |
 | `failure_action: rollback` | The `keelson` command, if still running, rolls back the update at the first failure. |
 
-After the `keelson` command exits, `failure_action: rollback` applies only to replicated services, not to global
-services. The update is then rolled back if it makes no progress for 5 minutes.
+An update can continue after the `keelson` command that started it has exited. In that case, `failure_action: rollback`
+rolls back a replicated service if the update makes no progress for 5 minutes. It does not roll back a global service.
 
 ## Limits
 
-- A new node serves NodePorts immediately. To make it serve published ports outside the NodePort range, run
-  `keelson node update NAME` or deploy any service.
+- A new node serves NodePorts immediately. It serves published ports outside the NodePort range only after you deploy
+  any service or run `keelson node update NAME` with the node's name.
 - Ports are published on the node addresses. In a cluster created with `keelson up`, these addresses are reachable only
   from the host that runs the cluster. To also publish ports on that host's public IP address, add the address as a node
   label: `keelson node update --label-add keelson.dev/mesh-address=192.0.2.5 n1`.
-- If a host process listens on the address and port that a service publishes, the service receives the traffic instead.
-  Keelson therefore refuses to publish port 22 or the default ports of its components, such as 2379 and 6443.
+- If a host process listens on the address and port that a service publishes, the traffic goes to the service and not to
+  the host process. Keelson therefore refuses to publish port 22 or the default ports of its components, such as 2379
+  and 6443.
 - From another stack, the service `web` in the stack `shop` has the hostname `web.shop`. `shop_web` and `tasks.web` do
-  not resolve. Unless a service uses an `external` network, other stacks can connect only to its published ports.
+  not resolve. Other stacks can connect only to a service's published ports, unless that service uses a network declared
+  as `external`.
 - Programs that use the Docker socket, such as Traefik's Docker provider, do not work.
 - A named volume is stored on one node, and all tasks that use the volume run on that node. Global services must use
-  bind mounts. A new volume is initialized with the image's files at the mount path, and the deployment waits for this
-  copy.
-- `stack rm` does not delete volumes or the namespace that contains them. Use `kubectl delete namespace` to delete both.
-- A failed task is restarted in the same pod, with no limit on the number of restarts. Job modes and the restart
-  condition `none` are rejected.
-- `ps` lists only current tasks. It numbers them from oldest to newest, so a task's number can change. To view deleted
-  tasks, use `keelson gone` (`keelson help gone`). Templates such as `{{.Task.Slot}}` are not expanded.
+  bind mounts instead of named volumes. A new volume is initialized with the image's files at the mount path, and the
+  deployment waits for this copy.
+- `keelson stack rm` does not delete volumes or the namespace that contains them. Use `kubectl delete namespace` to
+  delete both.
+- A failed task is restarted in the same pod, with no limit on the number of restarts. Keelson rejects the restart
+  condition `none` and the service modes `replicated-job` and `global-job`.
+- The `ps` subcommands, such as `keelson service ps`, list only current tasks. Tasks are numbered from oldest to newest,
+  so a task's number can change. To view deleted tasks, use `keelson gone` (`keelson help gone`). Templates such as
+  `{{.Task.Slot}}` in a service's hostname or environment variables are not expanded.
 - Image tags are not resolved to digests. If the tag is `latest`, each new task pulls the image again. Deploying an
-  unchanged stack file creates no new tasks. To force new tasks, run `service update --force`.
-- `max_replicas_per_node` is enforced only if its value is 1. A node set to `--availability pause` still runs new tasks
-  of global services.
-- `node promote` and `node demote` are not supported.
-- `node rm` deletes the Node object, but a running node agent registers the node again. To remove a host permanently, use
-  `keelson hosts remove`.
-- `inspect` prints only the commonly used fields, and `--pretty` prints them as YAML.
+  unchanged stack file creates no new tasks. To force new tasks, run `keelson service update --force`.
+- `max_replicas_per_node` is enforced only if its value is 1. After `keelson node update --availability pause`, the node
+  still runs new tasks of global services.
+- Keelson has no equivalent of `docker node promote` or `docker node demote`.
+- `keelson node rm` deletes the Node object, but a running node agent registers the node again. To remove a host
+  permanently, use `keelson hosts remove`.
+- The `inspect` subcommands, such as `keelson service inspect`, print only the commonly used fields. With `--pretty`,
+  the output is YAML.
 - A secret or config can be at most 1,000 KiB.
-- The commands require administrator permissions. If two updates of a service run concurrently, the later one overwrites
-  the earlier one.
+- Keelson's Swarm commands require administrator permissions in the cluster. If two updates of a service run
+  concurrently, the later one overwrites the earlier one.
 
 """#),
   ManualPage(topic: "marathon", aliases: ["marathon-apps"], chapter: "Add-ons", title: "Run Marathon apps", text: #"""
@@ -9442,8 +10015,8 @@ Change a setting with `keelson addon enable marathon --set NAME=VALUE`.
 
 ## Authentication and RBAC
 
-Every endpoint except `/ping` requires a cluster token, such as a service account token. Send the token in the
-`Authorization` header as `Bearer TOKEN` or `token=TOKEN`, or as the password in basic authentication.
+Every endpoint except `/ping` requires a bearer token for the Kubernetes API, such as a service account token. Send the
+token in the `Authorization` header as `Bearer TOKEN` or `token=TOKEN`, or as the password in basic authentication.
 
 Requests are authorized by RBAC in the namespace `marathon`. The add-on creates two roles there, each with a service
 account of the same name:
@@ -9453,9 +10026,9 @@ account of the same name:
 | `viewer` | GET requests, which reveal the environment variables of all apps | list `marathondeployments` |
 | `operator` | GET requests, and changes to any app | create both `marathondeployments` and `pods` |
 
-An app can do anything that a pod can do. To restrict apps, use resource quotas and Pod Security levels in the
-namespace; see `keelson help pod-security`. If you revoke a user's permission, the API rejects the user's requests
-within 10 s and closes open event streams within 20 s.
+Apps run as pods, and can request the same privileges as any other pod. To restrict apps, use resource quotas and Pod
+Security levels in the namespace `marathon`; see `keelson help pod-security`. If you revoke a user's permission, the API
+rejects the user's requests within 10 s and closes open event streams within 20 s.
 
 ## Python client
 
@@ -9463,9 +10036,9 @@ With the `marathon` package from PyPI, connect with
 `MarathonClient(url, username="any", password=token, verify=ca_file)`. The package has these known problems, unrelated
 to Keelson:
 
-- The `auth_token=` argument works, but the client does not send that token for `event_stream`.
-- With Python 3.10 or later, you must first set `collections.Iterable = collections.abc.Iterable`.
-- `kill_tasks(batch_size=)` hangs or raises an exception. Use `restart_app` instead.
+- If you pass `auth_token=` to `MarathonClient`, the client sends the token with all calls except `event_stream`.
+- With Python 3.10 or later, set `collections.Iterable = collections.abc.Iterable` before you use the package.
+- The method `kill_tasks` hangs or raises an exception if you pass `batch_size`. Use `restart_app` instead.
 
 ## API endpoints
 
@@ -9490,12 +10063,12 @@ to Keelson:
 ### Deployments
 
 Each change creates a Marathon deployment. A deployment first stops the apps that it removes. It then updates the
-remaining apps. Each app waits until its dependencies in the same deployment are ready. Add `dryRun=true` to validate a
-change and show its steps without applying it.
+remaining apps. If the deployment changes both an app and its dependencies, the app is updated after the dependencies
+are ready. To validate a change and show its steps without applying it, add the query parameter `dryRun=true`.
 
 While a deployment is running, another change to one of its apps fails with status 409. With `force=true`, the change
-cancels the running deployment instead. The canceled deployment is not rolled back: its remaining app updates all start
-immediately.
+cancels the running deployment instead. The canceled deployment is not rolled back: all app updates that it had not yet
+started begin immediately.
 
 ### Events
 
@@ -9547,23 +10120,25 @@ Other pods can reach the following app at `web-shop.marathon:80`.
 | `taskKillGracePeriodSeconds` | The pod's termination grace period (default 3 s). |
 | `unreachableStrategy` | How long the pod tolerates an unreachable node. |
 
-Older app formats are accepted, and responses use the format of Marathon 1.5. Unsupported fields, and values without a
-Kubernetes equivalent, are rejected with status 422. The response contains the field's path.
+Responses use the app format of Marathon 1.5, and requests can also use earlier formats. An app definition is rejected
+with status 422 if a field is unsupported or its value has no Kubernetes equivalent. The response contains the path of
+that field.
 
 ## Differences from Marathon
 
 - Each task has its own IP address in every network mode, including `HOST`. The `host` field of a task contains that
   address, and `slaveId` contains the node name.
-- A task uses a host port only if the app sets a fixed `hostPort` or `requirePorts`.
+- A task uses a host port only if the app sets `requirePorts: true` or a nonzero `hostPort`.
 - DNS names such as `web.marathon.mesos` do not exist.
 - If a task exits or fails its health check, it restarts in the same pod after a backoff (see `keelson help pods`). The
   task keeps its ID. `lastTaskFailure` is available only until the pod of the failed task is deleted.
-- A task's `version` changes only when an app update replaces the tasks, so it can be older than the app's `version`.
-- Labels for marathon-lb and VIPs have no effect. See `keelson help ingress` and `keelson help load-balancers` instead.
+- If an app update does not replace the tasks, they keep their `version`, which is then older than the app's `version`.
+- Labels that configure marathon-lb or virtual IP addresses (VIPs) have no effect. To expose an app, see
+  `keelson help ingress` and `keelson help load-balancers`.
 - These fields are stored and returned, but have no effect: `backoffSeconds`, `backoffFactor`, `maxLaunchDelaySeconds`,
-  `residency`, `ipAddress`, `expungeAfterSeconds`, `ignoreHttp1xx`, `preserveLastResponse` and `cache`. The same is true
-  of network names, the roles `*` and `slave_public`, the number in a `GROUP_BY` constraint, and the Docker parameter
-  `label`.
+  `residency`, `ipAddress`, `expungeAfterSeconds`, `ignoreHttp1xx`, `preserveLastResponse` and `cache`. The following
+  also have no effect: network names, the roles `*` and `slave_public`, the number in a `GROUP_BY` constraint, and the
+  Docker parameter `label`.
 
 ## Limits
 
@@ -9572,18 +10147,18 @@ Kubernetes equivalent, are rejected with status 422. The response contains the f
 - An app can have at most one health check, one readiness check, 100 ports and 200 dependencies. An app with a persistent
   volume can have only one instance.
 - A request body can be at most 2 MiB. The app definitions that one request changes can total at most 1 MiB.
-- The add-on keeps the app versions from the last 1,000 deployments. From earlier deployments, it keeps only each app's
-  most recent version.
-- A client of the event stream is disconnected if it falls 8 MiB behind. The API allows 1,000 connections and queues at
-  most 256 write requests.
+- The add-on keeps the app versions from the last 1,000 Marathon deployments. From earlier deployments, it keeps only
+  each app's most recent version.
+- A client of the event stream is disconnected if it falls 8 MiB behind. The Marathon API allows 1,000 concurrent
+  connections and queues at most 256 write requests.
 - Marathon pods, the web UI, event callbacks, `DELETE /v2/leader` and plain-text task lists are not supported.
-- External volumes, custom executors, roles other than `*` and `slave_public`, and the kill selection `OLDEST_FIRST` are
-  rejected. Regular expressions in constraints are also rejected, except for alternatives of literal values, such as
-  `a|b|c`.
-- A deployment is not complete until the old tasks are deleted. If their node is unreachable, the deployment waits until
-  the node recovers or is deleted.
-- Two app IDs with the same Kubernetes name, such as `/shop/web` and `/web-shop`, cannot exist at the same time. A name that
-  would start with a digit gets the prefix `app-`. A name longer than 63 characters is shortened and ends with a checksum.
+- An app is rejected if it uses an external volume, a custom executor, `killSelection: OLDEST_FIRST`, or a role other
+  than `*` or `slave_public`. A regular expression in a constraint can only list literal values, such as `a|b|c`.
+- A Marathon deployment is not complete until the tasks that it replaces are deleted. If their node is unreachable, the
+  deployment waits until the node recovers or is deleted.
+- Two apps cannot exist at the same time if their IDs map to the same Deployment name. For example, `/shop/web` and
+  `/web-shop` both map to `web-shop`. A name that would start with a digit gets the prefix `app-`. A name longer than 63
+  characters is shortened and ends with a checksum.
 
 """#),
   ManualPage(topic: "offers", aliases: [], chapter: "Add-ons", title: "Run Mesos frameworks", text: #"""
@@ -9621,7 +10196,7 @@ client.on(MesosClient.UPDATE, updated)
 client.register()
 ```
 
-Then enable the add-on and run the framework:
+Enable the `offers` add-on and run the example framework, `hello.py`:
 
 ```sh
 keelson addon enable offers        # prints the URL of the Mesos master and the path of its CA certificate
@@ -9639,8 +10214,9 @@ Authenticate with a Kubernetes API token, such as a service account token. Send 
 authentication password. The token's user must have permission to create and delete pods in the namespace `mesos`. Only
 the user who registered a framework can make calls for it.
 
-A framework that uses `mesoshttp` runs without code changes if you set the master URL to
-`https://user:TOKEN@127.0.0.1:5050` and set `REQUESTS_CA_BUNDLE=$CA`. `mesoshttp` logs the URL, including the token.
+A framework that uses the Python library `mesoshttp` needs no code changes. Put the Kubernetes API token in the master
+URL (`https://user:TOKEN@127.0.0.1:5050`), and set `REQUESTS_CA_BUNDLE` to the path of the add-on's CA certificate.
+`mesoshttp` logs the URL, including the token.
 
 ## How Mesos maps to Kubernetes objects
 
@@ -9653,26 +10229,28 @@ A framework that uses `mesoshttp` runs without code changes if you set the maste
 | Offer | A placeholder pod in `keelson-offers` that reserves the resources. |
 | Task | A pod in the namespace `mesos`. The pod is deleted when the framework acknowledges the final status. |
 
-The pod that reserves an offer's resources never starts a container, so the statuses `Pending` and `ErrImageNeverPull`
-are normal for it. To read the end of a task's log after its pod is deleted, run `keelson gone`.
+An offer's placeholder pod only reserves resources and never starts a container, so the statuses `Pending` and
+`ErrImageNeverPull` are normal for it. To read a task's last log lines after its pod is deleted, run
+`keelson gone -n mesos POD`.
 
 ## Resource offers
 
 The free resources of a node are offered to the framework with the lowest dominant share. The dominant share is the
-largest fraction of any cluster resource that the framework's tasks and outstanding offers use. A framework that lets an
-offer expire gets the lowest priority for offers until it accepts or declines one.
+largest fraction of any cluster resource that the framework's tasks and outstanding offers use. If a framework lets an
+offer expire, other frameworks are preferred until it accepts or declines a later offer.
 
 Each offer has a placeholder pod that reserves the resources. The offer is sent after this pod is bound to a node. After
-30 s, the node terminates this pod, so the resources are released even if the add-on is down. The framework receives
-`RESCIND` one second before the pod is terminated.
+30 s, the node terminates this pod, so the resources are released even if the add-on is down. The framework receives a
+`RESCIND` event for the offer one second before the pod is terminated.
 
 Task pods have the priority 1,000,000,000 and do not preempt other pods. The add-on creates the task pods before it
-releases the offered resources. Only system-critical pods have a higher priority and can take those resources first.
+releases the offered resources. Only system-critical pods have a higher priority and can take the released resources
+before the task pods do.
 
-If a non-Mesos pod needs resources that an offer reserves, the pod stays pending until the offer is accepted, is
-declined or expires (at most 30 s). The pod is then scheduled before any new offer is made. However, a pod with a
-priority above 0 does not wait: the offer is rescinded immediately, unless the pod has `preemptionPolicy: Never`. A
-framework that has no tasks to launch should call `SUPPRESS`.
+An ordinary Kubernetes pod stays pending while an offer reserves the resources that the pod needs. The reservation ends
+when the offer is accepted, is declined or expires (after 30 s). The pod is then scheduled before any new offer is made.
+If the pod has a priority above 0, the offer is rescinded immediately. A pod with `preemptionPolicy: Never` waits
+regardless of its priority. A framework that has no tasks to launch should call `SUPPRESS`.
 
 ## Scheduler API calls
 
@@ -9687,9 +10265,9 @@ framework that has no tasks to launch should call `SUPPRESS`.
 | `REVIVE`, `SUPPRESS`, `TEARDOWN` | Apply to the entire framework. |
 | `REQUEST` | Ignored. |
 
-After a framework disconnects, its tasks keep running for `failover_timeout`. After the add-on restarts, frameworks have
-at least 10 minutes to reconnect before their tasks are stopped. The add-on sends a `HEARTBEAT` event after each batch
-of other events, and every 15 s while idle.
+After a framework disconnects, its tasks keep running for the `failover_timeout` that the framework set. After the
+add-on restarts, frameworks have at least 10 minutes to reconnect before their tasks are stopped. The add-on sends a
+`HEARTBEAT` event after each batch of other events, and every 15 s while idle.
 
 A task can specify a `command` with environment variables, and a `DOCKER` or `MESOS` container with a Docker image. A task
 without an image runs in `busybox`. To change this default, enable the add-on with `--set image=NAME`.
@@ -9698,17 +10276,17 @@ without an image runs in `busybox`. To change this default, enable the add-on wi
 
 - Only JSON is supported, not protobuf. The operator API, ZooKeeper and the libmesos driver are not supported. Credentials
   in the request body (`set_credentials`) are ignored.
-- Roles have no weights, quotas or reservations. Running tasks are never preempted for fairness. To limit the total
-  resources of all tasks, create a ResourceQuota in the namespace `mesos`.
+- Mesos roles have no weights, quotas or reservations. Running tasks are never preempted for fairness. To limit the
+  total resources of all tasks, create a ResourceQuota in the namespace `mesos`.
 - Ports and GPUs are not offered. Each task has its own IP address regardless of the network that it specifies, and
   status updates include that address.
 - Tasks cannot use custom executors, `uris`, volumes, health checks, `limits`, a non-root `user`, port mappings or
   Docker options. An unsupported field causes `TASK_ERROR`, with a message that names the field.
-- Task groups are rejected with status 400, as are calls and operations not listed in "Scheduler API calls".
+- The add-on returns status 400 for task groups, and for calls and operations not listed in "Scheduler API calls".
 - A framework has the same control over pods as the user whose token it sends. For example, it can run a process
   directly on the host with the image `none`; see `keelson help pods`.
 - An offer contains at least 0.01 CPUs and 32 MiB of memory. An offer counts as one pod toward the node's maximum number
-  of pods, so additional tasks from the same offer might not fit on the node.
+  of pods, so if a framework launches several tasks from one offer, some might not fit on the node.
 - There can be at most 200 frameworks, with 10,000 tasks each. Names and IDs can be at most 255 bytes long.
 
 """#),
@@ -9992,9 +10570,10 @@ resume watches.
   ManualPage(topic: "reconcilers", aliases: [], chapter: "Internals", title: "Reconcilers", text: #"""
 # Reconcilers
 
-A reconciler is Keelson's equivalent of a Kubernetes controller. After every change, it compares the desired state with
-the observed state and updates objects to make them match. Reconcilers run in `keelson controller-manager` and
-`keelson scheduler`, which `keelson up` starts for you. To run all or selected reconcilers manually:
+A reconciler is Keelson's equivalent of a Kubernetes controller. Whenever an object that it watches changes, it compares
+the desired state with the observed state, and updates objects so that the two states match. Reconcilers run in
+`keelson controller-manager` and `keelson scheduler`, which `keelson up` starts for you. To run all or selected
+reconcilers manually:
 
 ```sh
 keelson controller-manager
@@ -10002,22 +10581,24 @@ keelson controller-manager --only deployment,replicaset
 keelson scheduler --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key
 ```
 
-Without `--endpoints` and certificate flags, both commands connect to the store (Keelson's equivalent of etcd) on this
-host. For the connection defaults, see `keelson help sidecars`.
+Without `--endpoints` and certificate flags, `keelson controller-manager` and `keelson scheduler` connect to the store
+(Keelson's equivalent of etcd) on this host. For the connection defaults, see `keelson help sidecars`.
 
 ## Leader election and high availability
 
-You can run any number of replicas of both processes. Each reconciler has its own leader among the replicas, elected
-through a key under `/election/<reconciler>/` with a 10 s lease. Standby replicas keep their caches up to date.
+You can run any number of replicas of the controller manager and the scheduler. Each reconciler has its own leader among
+the replicas, elected through a key under `/election/<reconciler>/` with a 10 s lease. Standby replicas keep their
+caches up to date.
 
-The reconcilers that send pods to nodes and process the nodes' pod reports (`dispatcher`, `pod-status` and
-`mirror-pods`) do not use leader election. They run in every replica, so a failover never delays pod startup.
+Three reconcilers do not use leader election: `dispatcher`, which tells nodes which pods to run, and `pod-status` and
+`mirror-pods`, which process the nodes' reports about pods. All three run in every replica, so a failover never delays
+pod startup.
 
 ## Health checks and metrics
 
-Each process serves `/metrics`, `/healthz`, `/livez` and `/readyz` at `--metrics-address`. The metrics have the same
-names as in Kubernetes. The default address is 127.0.0.1:10257 for the controller manager and 127.0.0.1:10259 for the
-scheduler. If the default port is in use, the process chooses a free port and logs it.
+Each controller manager and scheduler serves `/metrics`, `/healthz`, `/livez` and `/readyz` at `--metrics-address`. The
+metrics have the same names as in Kubernetes. The default address is 127.0.0.1:10257 for the controller manager and
+127.0.0.1:10259 for the scheduler. If the default port is in use, the process chooses a free port and logs it.
 
 ## API server flags
 
@@ -10026,7 +10607,7 @@ flags:
 
 | Flag | Used by |
 |---|---|
-| `--root-ca-file` | `root-ca-certificate-publisher` |
+| `--root-ca-file`, `--kubelet-certificate-authority` | `root-ca-certificate-publisher` |
 | `--client-ca-file` | `cluster-authentication` |
 | `--api-servers` | `kubernetes-service`, for the endpoints of the `kubernetes` Service |
 | `--master` | Writes that must pass an admission webhook (`keelson help admission`), and autoscaler metrics |
@@ -10089,11 +10670,9 @@ flags:
 ## Validation of node reports
 
 Nodes report their state in the keys under `/nodes/<node>/actual/`. Before any reconciler reads a report, Keelson
-validates the report and drops unknown status fields. A report is invalid in any of these cases:
-
-- A metadata, spec or status field in the report has the wrong type.
-- The report exceeds 1 MiB, 32 levels of nesting or 100 conditions.
-- The report sets a label that the Kubernetes NodeRestriction admission plugin does not allow a node to set.
+validates the report and drops unknown status fields. A report is invalid if a metadata, spec or status field has the
+wrong type, or if the report exceeds 1 MiB, 32 levels of nesting or 100 conditions. A report is also invalid if it sets
+a label that the Kubernetes NodeRestriction admission plugin does not allow a node to set.
 
 After an invalid report, the Pod or Node keeps its previous status, and the Node gets an `InvalidNodeReport` event.
 
@@ -10121,23 +10700,25 @@ If a controller manager or scheduler crashes, its log identifies the reconciler 
 fatal: crashed while processing reconciler job revision 812 key /registry/jobs/default/backup
 ```
 
-Other components also log what they were processing when they crashed: a request (API server), a pod (node agent) or a
-Service (proxy).
+On a crash, the API server logs the request that it was processing, the node agent logs the pod, and the Service proxy
+logs the Service.
 
 `keelson up` and `keelson init` start each controller manager and scheduler with `--lease-file FILE`. The process saves
-its leader election lease ID in `FILE`, so that after a restart it does not wait for the lease to expire. If the process
-crashes, it records the running reconciler and the object's store key in `FILE.crashes`. The process also aborts if
-reconciling one object takes over 10 s of CPU time. Termination by SIGKILL is not recorded as a crash.
+the ID of its lease for leader election in `FILE`, so that after a restart it does not wait for that lease to expire. On
+a crash, the process's signal handler records in `FILE.crashes` which reconciler was running and which key it was
+processing. If reconciling one object takes over 10 s of CPU time, the process aborts. Termination by SIGKILL is not
+recorded as a crash.
 
-If a process crashes twice while reconciling the same store key, it quarantines the key: the reconciler skips that
-object and records a `Quarantined` event. The metric `keelson_component_quarantined_keys` counts these keys. The
-quarantine ends when the object changes or is deleted, or when a newer Keelson binary starts. If no object exists at
-that key, the quarantine ends after 5 minutes.
+If a controller manager or scheduler crashes twice while reconciling the object at the same key in the store, it
+quarantines the key: the reconciler skips that object and records a `Quarantined` event. The metric
+`keelson_component_quarantined_keys` counts these keys. The quarantine ends when the object changes or is deleted, or
+when a newer Keelson binary starts. If the key had no object at the time of the crash, the quarantine ends after 5
+minutes.
 
 ## Limits
 
-If a reconciler's atomic write does not fit in one store transaction, the object gets a `TransactionTooLarge` event. An
-example is a StatefulSet with more than 120 `volumeClaimTemplates`.
+If a reconciler's atomic write does not fit in one store transaction, the object being reconciled gets a
+`TransactionTooLarge` event. An example is a StatefulSet with more than 120 `volumeClaimTemplates`.
 
 """#),
   ManualPage(topic: "supervisor", aliases: [], chapter: "Internals", title: "The pod supervisor", text: #"""
@@ -10179,9 +10760,10 @@ the pod. For the data that Keelson retains about deleted pods, see `keelson help
 | `orders` | The desired state that the node agent writes for the pod supervisor (JSON) |
 | `record` | The observed state of each container: its attempt number, and its PID or exit status (JSON) |
 | `lock`, `supervisor.log` | The pod supervisor's PID and its error log |
-| `logs/<container>/<attempt>.log` | The container's output. An attempt is one run of a container, numbered from 1. |
+| `logging` | The location and rotation limits of the container logs (JSON) |
+| `logs/<container>/<attempt>.log` | The container's output, or a link to it in `/var/log/pods`. An attempt is one run of a container, numbered from 1. |
 | `containers/<container>/` | The `config.json` for runc, and the root file system |
-| `run/<container>/` | FIFOs, and the log and state of runc |
+| `run/<container>/` | FIFOs, the container ID, and the name, log and state of the OCI runtime |
 | `sandbox/`, `volumes/` | The pod's shared namespaces and its volumes |
 | `streams`, `calls/`, `exits/`, `pause` | The pod supervisor's socket and working files |
 
@@ -10204,8 +10786,8 @@ not ready while a full or read-only disk prevents the supervisor from recording 
 Logs use the CRI format: `<time> stdout F <text>`. A line longer than 16 KiB is split into parts marked `P` (partial). A
 final line without a newline is also marked `P`.
 
-When a log file reaches 10 MiB, it is rotated to `<attempt>.log.1`, which replaces the previous rotated file. Each
-container keeps the logs of its last two attempts. Log lines are lost while the disk is full.
+The pod supervisor writes and rotates the files (`keelson help logging`). In `/var/log/pods`, the file `.owner` in each
+pod's directory contains the path of the pod directory. A node removes only the directories that it owns.
 
 ## Termination reasons and exit codes
 
@@ -10290,9 +10872,10 @@ ONLY_TARGETS=RaftTests swift test                 # build and run one unit test 
 | `.ci/run` | Does the same as `Tests/run`, and also runs the linters, the simulator and one slice (subset) of the slow tests. |
 | `.ci/whole` | Runs the upgrade and package tests, thousands of simulations, and all end-to-end tests at full size. Takes two to three hours on two cores. |
 
-End-to-end tests use the release binary, or the binary that the environment variable `KEELSON` specifies. Containers and pod
-networks run in network namespaces that have no external route. Failed tests are never retried. Some unit tests start
-processes. For example, `HTTPTests` compares Keelson with a Python implementation.
+End-to-end tests use the release binary, or the binary that the environment variable `KEELSON` specifies. Containers and
+pod networks run in network namespaces that have no external route. Failed tests are never retried. Some unit tests
+start processes. For example, `HTTPTests` tests Keelson's HTTP/2 implementation against the Python packages `h2` and
+`hpack`.
 
 ### Run a single test
 
@@ -10305,10 +10888,10 @@ Tests/EndToEnd/run --slice HEAD                   # run the slow tests that CI s
 Tests/EndToEnd/run --whole hosts/test_join        # run at full size, with the strictest time limits
 ```
 
-The test runner skips slow tests, unless all tests that match your argument are slow. The runner prints its log
-directory and ends with a list of failures. On first use, it installs the required PyPI packages in `.build`. The
-`--slice` flag runs about three minutes of the slow tests. These can include Swift tests, so run `Tests/run build`
-first.
+`Tests/EndToEnd/run NAME` skips slow tests, unless all tests that match `NAME` are slow. The runner prints its log
+directory and ends with a list of failures. On first use, it installs the required PyPI packages in `.build`. With
+`--slice`, it runs one slice, a subset of the slow tests that takes about three minutes. A slice can include Swift
+tests, so run `Tests/run build` first.
 
 ### Add a test
 
@@ -10328,10 +10911,11 @@ class Greeting(lab.Case):
 ```
 
 - Wait for a condition with `lab.until` instead of sleeping.
-- A skipped test counts as a failure. The runner also reports an error for a test that unittest would not discover.
-- Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests are grouped into slices of about three minutes, and CI
-  selects one slice by the commit hash. No other tests run during a slice. Tests that are too long for a slice run only
-  in the full test run, `.ci/whole`, in parallel with other suites.
+- A skipped test counts as a failure. `Tests/EndToEnd/run` also reports an error for a test that Python's `unittest`
+  would not discover.
+- Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests are grouped into slices of about three minutes each.
+  CI runs one slice per commit, and computes the slice number from the commit hash. No other tests run during a slice.
+  Tests that are too long for a slice run only in the full test run, `.ci/whole`, in parallel with other suites.
 - `Tests/EndToEnd/suites.toml` names the script that sets up the cluster for each test directory. It also lists the
   tests that must run alone.
 - If a test needs a Debian package, add the package to `Tests/packages`.
@@ -10344,8 +10928,8 @@ swift format lint --strict --recursive Package.swift Sources Tests Bench
 .ci/generated    # fail if a generated file is out of date
 ```
 
-Compiler warnings are treated as errors. `Tests/TidyTests` also checks imports between layers, and limits functions to 70
-lines and comments to 100 columns.
+Compiler warnings are treated as errors. `Tests/TidyTests` also checks each target's imports against `Package.swift`,
+and limits functions to 70 lines and comments to 100 columns.
 
 ## Commit messages
 
@@ -10421,14 +11005,13 @@ change is needed.
 
 ### 2. Register the reconciler
 
-Add a row to the list in `controllerManager` in `Sources/ControlPlane/Reconcilers/ReconcilerTable.swift`:
+In `Sources/ControlPlane/Reconcilers/ReconcilerTable.swift`, add your reconciler to the `controllerManager` list:
 
 ```swift
       SigningRequestCleaner(),
 ```
 
-The controller manager then runs the reconciler. To run no other reconcilers, use
-`keelson controller-manager --only NAME`.
+The controller manager runs the registered reconcilers. To run only yours, use `keelson controller-manager --only NAME`.
 
 ### 3. Check the store permissions
 
@@ -10438,8 +11021,8 @@ defines the role `controller-manager`. This role can read and write `/registry/`
 `/allocations/`. It can also access `/election/NAME/`, the leader election prefix of each reconciler in
 `ReconcilerTable.swift`.
 
-If the reconciler uses any other prefix, add that prefix to the role and to the table in `keelson help roles`. `keelson up`
-and `keelson upgrade` update the roles of an existing cluster.
+If your reconciler uses a key prefix that the `controller-manager` role cannot access, add the prefix to that role and
+to the table in `keelson help roles`. `keelson up` and `keelson upgrade` update the roles of an existing cluster.
 
 ### 4. Write a unit test
 
@@ -10464,7 +11047,7 @@ Run the test with `ONLY_TARGETS=ReconcilersTests swift test`. To test recovery f
 
 ### 5. Document the reconciler
 
-Add a row to the list in `Sources/Programs/Manual/Pages/internals/reconcilers.md`, and run
+Add your reconciler to the list in `Sources/Programs/Manual/Pages/internals/reconcilers.md`, and run
 `python3 Sources/Programs/Manual/generate.py`.
 
 ## Add a kind
@@ -10474,7 +11057,8 @@ Add a row to the list in `Sources/Programs/Manual/Pages/internals/reconcilers.md
    every type of Kubernetes 1.33.
 2. Run `python3 Sources/Kubernetes/Objects/schema/generate.py`. Objects of the kind are then stored under
    `/registry/<plural>/`. You do not need to change the store's access roles for this prefix. `keelson apply`, `get` and
-   `delete` accept all of the kind's names, validate objects against its schema, and merge lists as kubectl does.
+   `delete` accept the kind's singular, plural and short names. `keelson apply` validates objects against the kind's
+   schema, and merges lists as kubectl does.
 3. If the kind has its own defaults or validation rules, add a row to `Sources/ControlPlane/ObjectRules/KindRules.swift`. Without
    a row, only metadata and field types are validated.
 4. If Swift code needs to refer to the kind, add a constant to `Sources/Kubernetes/Objects/Kind.swift`.
@@ -10487,8 +11071,9 @@ queue and no leader election. The `rollouts` add-on is a complete example.
 
 1. Write a struct that conforms to `Controller`. Put it in a target under `Sources/AddOns` whose name ends in `Core`,
    such as `DeliveryCore`. List the objects to watch in `collections`. Implement `decide`, which is called whenever a
-   watched object changes. It must check all watched objects and return the API writes that they need. The result must
-   depend only on the cached objects, because any write can fail or be dropped. See `RolloutController.swift`.
+   watched object changes. `decide` must check all watched objects and return the necessary API writes. Compute these
+   writes only from the cached objects, because writes that `decide` returned earlier may have failed or been dropped.
+   See `RolloutController.swift`.
 2. Add a subcommand that runs the controller. Declare its flags with `declareAddOnProcess`, and start an `APIController` inside
    `runAddOnProcess`. See `rolloutController` in `Sources/Programs/CLI/Rollouts/RolloutCommand.swift`.
 3. Define the add-on in `Sources/AddOns/AddOnBundles/Catalog`. Specify its CustomResourceDefinitions, its RBAC rules and the
@@ -10528,8 +11113,8 @@ events.
 4. Run `python3 Sources/Programs/Manual/generate.py`, and commit the generated file together with the page.
 
 After the next build, `keelson help NAME` prints the page. Refer to other pages as `keelson help NAME`, because links do
-not work in a terminal. In example commands, put flags after the subcommand. A test validates the flags on every line
-that starts with `keelson`.
+not work in a terminal. In example commands, put flags after the subcommand. `ManualTests.swift` treats every line of a
+page that starts with `keelson` as a command, and validates its flags.
 
 ## Run the simulator
 
@@ -10550,33 +11135,35 @@ keelson simulate --story disruption --first 7 --seeds 1 --verbose    # run one s
 | `workloads` | The same faults as `control-plane`, with one controller tested in each run | The invariants, intermediate states and final state of that controller |
 | `pod-life` | A kill or power loss after each operation of the node agent and pod supervisor; eviction; shutdown | Containers keep running, no container starts twice, and no resources leak |
 
-`keelson simulate --scenario workloads` simulates each controller separately. To run only one of these simulations, pass
-its name to `--story`. To simulate another controller, write a type that conforms to `WorkloadStory` and add a row to
-`WorkloadSimulation`.
+`keelson simulate --scenario workloads` runs a separate simulation for each controller that it covers. To run only one
+of these simulations, pass its name to `--story`. To simulate another controller, write a type that conforms to
+`WorkloadStory` and add a row to `WorkloadSimulation`.
 
 ## Compatibility tests
 
-The tests run Keelson with the following programs, or compare Keelson with their recorded output:
+The tests either run the following programs together with Keelson, or compare Keelson's output with output recorded from
+those programs:
 
 | Area | Programs and recordings |
 |---|---|
 | Store | etcd (gRPC and JSON) and etcdctl; data directories from earlier Keelson releases |
 | Store clients | kube-apiserver, Patroni with PostgreSQL, etcd3gw, tooz and the etcd Go client |
 | API | Recorded responses of Kubernetes 1.33 and 1.34, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
-| Nodes | runc, docker-registry and CNI plugins; systemd on a Debian system created with debootstrap |
+| Nodes | runc, crun, AppArmor, docker-registry and CNI plugins; systemd on a Debian system created with debootstrap |
 | Networking | nft, ipvsadm on the Debian kernel in QEMU, haproxy, dig, glibc and musl |
 | Add-ons | Chromium, Prometheus, git, buildah, skopeo, docker-compose, and the Marathon and Mesos clients from PyPI |
 
 The Kubernetes 1.33 conformance suite is not part of CI. In a manual run on `keelson up --nodes 2`, 417 of 419 tests
 passed. The test images were rebuilt from Debian packages, so this result is not a certification. One failing test
-expected ControllerRevisions to be serialized as in Kubernetes 1.33 instead of 1.34. The other failed because Keelson's
-field descriptions in `kubectl explain` are worded differently.
+expected ControllerRevisions to be serialized as in Kubernetes 1.33, but Keelson serializes them as in 1.34. The other
+failed because Keelson's field descriptions in `kubectl explain` are worded differently.
 
 ## Release a version
 
-1. Increase the patch number in `Sources/Base/Base/ProductVersion.swift`. Increase the minor number only if the new
-   release must not run in a cluster with certain older releases. A worker node can be at most two minor versions older
-   than the control plane, and control plane hosts can differ by at most one (`keelson help upgrades`).
+1. Increase the patch number in `Sources/Base/Base/ProductVersion.swift`. A worker node can be at most two minor
+   versions older than the control plane, and control plane hosts can differ by at most one (`keelson help upgrades`).
+   Increase the minor number only if you need these limits to keep older releases out of a cluster that runs the new
+   release.
 2. Run `.ci/whole`. This script runs all tests, and builds the Debian package and the static archive in
    `.build/package`.
 3. Tag the commit with the version, for example with `git tag 0.1.5`. Swift packages that depend on Keelson's libraries select
