@@ -189,6 +189,7 @@ class MultipleHosts(Case):
         self.check_traffic(control, node)
         control.run(reload[0])
         node.run(reload[1])
+        lab.until(lambda: all("KEELSON-INPUT" in host.run(RULESET) for host in (control, node)), "the rules to be restored")
         self.check_traffic(control, node)
         self.check_closed(control, node)
         self.assertIn("the other hosts' cluster ports are reachable", node.run("keelson doctor"))
@@ -207,9 +208,10 @@ class MultipleHosts(Case):
 
     @lab.slow(10)
     def test_pods_reach_the_api_on_a_host_without_the_node_role(self):
-        control, node = self.machine("control", 1, UFW), self.machine("node", 2)
+        control, node = self.machine("control", 1), self.machine("node", 2)
         routes = control.run("ip route")
         control.run("keelson init --roles store,control-plane")
         self.assertIn("a test pod reached another pod, DNS and the API", node.join(control))
+        self.assertIn("a test pod reached another pod, DNS and the API", node.run("keelson down; keelson up"))
         control.run("keelson down")
         self.assertEqual(control.run("ip route"), routes)

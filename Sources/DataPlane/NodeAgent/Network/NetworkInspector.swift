@@ -48,12 +48,12 @@ struct NetworkInspector: Sendable {
       }
       return NetworkProbe.Answer(
         texts.flatMap { ListeningSockets.endpoints(in: $0.text, of: transport) }.map(\.description))
-    case .connect(let endpoint): try Self.connect(to: endpoint)
+    case .connect(let endpoint): _ = try Self.connect(to: endpoint)
     }
     return NetworkProbe.Answer()
   }
 
-  static func connect(to endpoint: IPEndpoint) throws(Errno) {
+  static func connect(to endpoint: IPEndpoint) throws(Errno) -> Socket {
     let socket = try Socket.connect(to: SocketAddress(endpoint))
     var epoll = try Epoll()
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
@@ -61,6 +61,7 @@ struct NetworkInspector: Sendable {
     try epoll.wait(milliseconds: connectMillisecondsMax, into: &events)
     if events.isEmpty { throw .timedOut }
     try socket.pendingError()
+    return socket
   }
 
   // MARK: - Rules

@@ -51,11 +51,15 @@ public final class TestPod {
     self.namespace = namespace
   }
 
-  /// Opens a TCP connection from this pod, and closes it.
+  /// Opens a TCP connection from this pod, closes it, and waits for the server to close it too.
+  ///
+  /// Otherwise the server would retransmit to the removed pod. Once the node has no pod routes, it
+  /// responds with an ICMP redirect, which makes the address unreachable for several minutes.
   public func connect(to endpoint: IPEndpoint) throws(Errno) {
-    try Namespaces.within(network: namespace.procPath) { () throws(Errno) in
-      try Self.connectFromHost(to: endpoint)
-    }
+    let socket = try open(to: endpoint)
+    defer { extendLifetime(socket) }
+    try socket.shutdownWrite()
+    _ = try Self.wait(for: .peerClosed, on: socket.rawValue)
   }
 
   /// Opens a TCP connection from this pod to a temporary listener in `server`.
@@ -64,12 +68,12 @@ public final class TestPod {
       try Socket.listen(on: SocketAddress(SocketHost(address), port: 0))
     }
     defer { extendLifetime(listener) }
-    try connect(to: try listener.localAddress().endpoint)
+    _ = try open(to: try listener.localAddress().endpoint)
   }
 
   /// Opens a TCP connection from the calling thread's network namespace, and closes it.
   public static func connectFromHost(to endpoint: IPEndpoint) throws(Errno) {
-    try NetworkInspector.connect(to: endpoint)
+    _ = try NetworkInspector.connect(to: endpoint)
   }
 
   /// Sends a DNS query over UDP from this pod, and waits for any response.
@@ -84,11 +88,26 @@ public final class TestPod {
       id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
       question: Question(name, .a), edns: DNSMessage.EDNS())
     try socket.send(query.encoded(), to: address)
+    guard let readiness = try Self.wait(for: .readable, on: socket.rawValue) else {
+      throw .timedOut
+    }
+    if readiness.contains(.failed) { throw .connectionRefused }
+  }
+
+  private func open(to endpoint: IPEndpoint) throws(Errno) -> Socket {
+    try Namespaces.within(network: namespace.procPath) { () throws(Errno) in
+      try NetworkInspector.connect(to: endpoint)
+    }
+  }
+
+  /// Returns nil after two seconds without an event.
+  private static func wait(for interest: Epoll.Readiness, on descriptor: Int32) throws(Errno)
+    -> Epoll.Readiness?
+  {
     var epoll = try Epoll()
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.add(socket.rawValue, .readable, data: 0)
+    try epoll.add(descriptor, interest, data: 0)
     try epoll.wait(milliseconds: 2000, into: &events)
-    guard let event = events.first else { throw .timedOut }
-    if event.readiness.contains(.failed) { throw .connectionRefused }
+    return events.first?.readiness
   }
 }
