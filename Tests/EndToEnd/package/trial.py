@@ -10,6 +10,7 @@ import contextlib
 import os
 import re
 import runpy
+import shlex
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,7 @@ import bootstrap
 import isolation
 import lab
 import second_kernel
+import supplies
 
 BUILD = runpy.run_path(str(bootstrap.PACKAGE / "build"))
 MANUAL = HERE.parents[2] / "Sources/Programs/Manual/Pages"
@@ -40,11 +42,15 @@ def built(pattern):
 class OnACopy(unittest.TestCase):
     maxDiff = None
 
+    def original(self):
+        return ROOT
+
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")), "root")
-        lab.run("cp", "-a", ROOT, str(self.root))
+        lab.run("cp", "-a", self.original(), str(self.root))
         (self.root / "trial").mkdir()
         shutil.copy(built("*.deb"), self.root / "trial/keelson.deb")
+        shutil.copy(HERE / "steps.sh", self.root / "trial")
         shutil.copy(built("*.tar.gz"), self.root / "trial/keelson.tar.gz")
 
 
@@ -130,7 +136,42 @@ class UnderSystemd(OnACopy):
         self.assertEqual(second_kernel.run(["/trial/under-systemd"], booted_root=self.root), 0)
 
 
+class BesideFirewalls(OnACopy):
+    """The guest has systemd, cgroup v2, AppArmor and IPVS."""
+
+    def original(self):
+        return FIREWALLS_ROOT
+
+    def check(self, firewall):
+        trial = self.root / "trial"
+        shutil.copy(HERE / "beside-firewall", trial)
+        shutil.copy(supplies.kubectl(max(supplies.KUBECTL_WHEELS)), self.root / "usr/local/bin/kubectl")
+        shutil.copytree(f"{supplies.images()}/registry", trial / "registry")
+        (trial / "registry.yaml").write_text(
+            "{version: '0.1', storage: {filesystem: {rootdirectory: /trial/registry}}, http: {addr: '127.0.0.1:5000'}}")
+        example = re.search(r"## Run an application.*?```sh\n(.*?)^keelson down",
+                            (HERE.parents[2] / "README.md").read_text(), re.M | re.S)[1]
+        (trial / "example.sh").write_text(re.sub(
+            r"^(.*?) +# prints: (.*)$", lambda line: "await " + shlex.quote(f"{line[1]} | grep '{line[2]}'"),
+            example, flags=re.M))
+        self.assertEqual(second_kernel.run(
+            ["/trial/beside-firewall", firewall], booted_root=self.root, own_time=True, apparmor=True), 0)
+
+    def test_docker(self):
+        self.check("docker")
+
+    def test_ufw(self):
+        self.check("ufw")
+
+    def test_firewalld(self):
+        self.check("firewalld")
+
+
 if __name__ == "__main__":
     second_kernel.kernel()
+    supplies.images()
+    supplies.kubectl(max(supplies.KUBECTL_WHEELS))
     ROOT = bootstrap.root()
+    FIREWALLS_ROOT = bootstrap.root(
+        "apparmor", "busybox", "curl", "docker-registry", "docker.io", "firewalld", "iproute2", "iptables", "ufw")
     sys.exit(isolation.run(lambda: int(not unittest.main(exit=False, verbosity=2).result.wasSuccessful())))
