@@ -68,7 +68,7 @@ keelson exec deploy/hello -- hostname  # prints: hello-
 keelson dashboard
 ```
 
-The last command prints a sign-in link for the web dashboard.
+`keelson dashboard` prints a sign-in link for the web dashboard.
 
 ## Find out why a pod is pending
 
@@ -144,7 +144,8 @@ third-party data that the binary contains.
 - **The Debian package** is for Debian 12. It installs dependencies such as runc and nftables, and uses the host's
   OpenSSL library.
 - **The archive** is for other Linux distributions. Its binary is statically linked, so you must rebuild Keelson to get
-  OpenSSL security fixes. The binary resolves hostnames only through `/etc/hosts` and DNS.
+  OpenSSL security fixes. The binary resolves hostnames only through `/etc/hosts` and DNS, not through other sources in
+  `/etc/nsswitch.conf`.
 
 To install from the archive, first install runc, nftables, e2fsprogs, zstd, ca-certificates and containers-common with
 your distribution's package manager. Then unpack the archive:
@@ -178,13 +179,13 @@ systemctl enable --now keelson
 - **Logs.** `journalctl -u keelson` shows the output of `keelson up`. The logs of the components are in
   `/var/lib/keelson/logs`.
 - **Restarts.** `systemctl restart keelson` runs `keelson up --restart`, which restarts the components one at a time.
-  Pods keep running, and Services, cluster DNS and the API stay available. If the cluster is unhealthy, the components
-  restart together instead. `systemctl stop keelson` also stops the pods.
+  Pods keep running, and Services, cluster DNS and the API stay available. If the cluster is unhealthy, all components
+  restart at the same time instead. `systemctl stop keelson` also stops the pods.
 - **Crashes.** The cluster supervisor starts and monitors the other components. If the supervisor crashes, systemd
   restarts it while the components keep running. systemd retries a failed start every 5 seconds, indefinitely.
-- **Disk space.** A new cluster requires 512 MiB of free space. An existing cluster starts with less space, but prints a
-  warning. The file `/var/lib/keelson/run/reserved-space` reserves 4 MiB. If the disk is full, `keelson up` deletes this
-  file so that the cluster can start.
+- **Disk space.** A new cluster requires 512 MiB of free space. With less free space, `keelson up` still starts an
+  existing cluster, but prints a warning. The file `/var/lib/keelson/run/reserved-space` reserves 4 MiB. If the disk is
+  full, `keelson up` deletes this file so that the cluster can start.
 
 ## Run a single component with systemd
 
@@ -197,8 +198,8 @@ echo 'ARGUMENTS=store serve --data-dir /srv/store' > /etc/keelson/store.conf
 systemctl enable --now keelson@store
 ```
 
-If you stop the unit of a node agent (Keelson's kubelet), the node's pods keep running. To stop the pods too, see
-`keelson help nodes`.
+If you stop the unit of a node agent (Keelson's kubelet), the node's pods keep running. To stop the pods too, first run
+`keelson node shutdown` (`keelson help nodes`).
 
 ## Shell completion
 
@@ -356,17 +357,18 @@ The Service range is 10.96.0.0/16, and the cluster DNS address is 10.96.0.10.
 - Other hosts can reach a NodePort Service at this host's addresses.
 - On every node except the first, a pod that uses `hostPort` or `hostNetwork` listens on the node's address. Other hosts
   cannot reach that address.
-- To run a command in a node's network namespace, use nsenter: `nsenter --net=DIR/run/n2.net ip route`.
+- To run a command in the network namespace of node `n2`, use `nsenter --net=DIR/run/n2.net ip route`, for example.
+  `DIR` is the cluster directory.
 - All nodes pull images and send upstream DNS queries from the host's network namespace, so a registry mirror or DNS
   resolver on 127.0.0.1 works.
-- Each node serves `/metrics` at its address, on port 10249 (proxy) and port 9153 (DNS server).
+- The Service proxy (port 10249) and the DNS server (port 9153) serve `/metrics` at their node's IP address.
 
 If `keelson up` cannot create the cluster network, it starts the cluster anyway and prints the reason on the `network`
 line. All nodes then share the host's network, and Services and cluster DNS do not work. Every later `keelson up` tries
 again. Two causes of this failure are common:
 
-- **The pod, node and Service address ranges overlap each other or a network of the host.** If the ranges overlap and
-  you passed `--cluster-cidr`, `--node-cidr` or `--dual-stack`, the cluster does not start at all.
+- **The pod, node and Service address ranges overlap each other or a network of the host.** If you passed
+  `--cluster-cidr`, `--node-cidr` or `--dual-stack`, an overlap prevents the whole cluster from starting.
 - **Another cluster on this host already uses the bridge `keelson0`.** Only one cluster per host can have a cluster
   network. The pods of a second cluster get addresses in 10.245.0.0/16, unless you set `--cluster-cidr`.
 
@@ -376,9 +378,9 @@ again. Two causes of this failure are common:
   but you cannot remove them. A running node agent does not use a new API server until the agent restarts.
 - Store members and API servers listen only on 127.0.0.1 and on the bridge `keelson0`, so other hosts cannot reach them.
 - Store members use the client ports 12379, 22379, 32379 and so on. Each member also uses the next two ports, such as
-  12380 for its peers and 12381 for nodes. API servers use ports from 6443 upward. If a port is in use during the first
-  `keelson up`, a free port is chosen instead. The third member listens on ports 32379 and 32381 only at 127.0.0.1,
-  because they are in the NodePort range. At the address of the bridge `keelson0`, it uses 29379 and 29381.
+  12380 for its peers and 12381 for connections from nodes. API servers use ports from 6443 upward. If a port is in use
+  during the first `keelson up`, a free port is chosen instead. Ports 32379 and 32381 are in the NodePort range, so the
+  third member uses them only on 127.0.0.1. On the bridge `keelson0`, that member uses 29379 and 29381.
 - `--merge-kubeconfig` always writes the context `keelson`, so a second cluster replaces the first one's context.
   `keelson down` does not remove the context.
 - The Service range cannot be changed.
@@ -683,8 +685,8 @@ keelson store put greeting hello
 keelson store endpoint status -w table
 ```
 
-The example uses the same ports as `keelson store up` and `keelson up`, so first run `keelson store down` or
-`keelson down`. To stop the example's members, run `kill $(jobs -p)`.
+The example above uses the same ports as `keelson store up` and `keelson up`. If you ran either command, first run
+`keelson store down` or `keelson down`. To stop the example's members, run `kill $(jobs -p)`.
 
 On three hosts, run one member on each, and replace `127.0.0.1` with the address of each host. Every member needs its
 own name, data directory and URLs. All members use the same `--initial-cluster`.
@@ -696,8 +698,8 @@ The client port serves gRPC (including `grpc.health.v1` and etcd 3.7's `RangeStr
 
 Each flag has an equivalent `ETCD_*` environment variable. With `--config-file`, the member reads etcd's YAML file and
 ignores flags and environment variables. However, `--encryption-key-file`, `--certificate-roles`, `--cors` and
-`--host-whitelist` still apply. The flags for client certificate authentication, trusted CAs, revocation lists, allowed
-certificate names, TLS versions and cipher suites also still apply.
+`--host-whitelist` still apply. These TLS settings also apply if you pass them as flags with `--config-file`: client
+certificate authentication, trusted CAs, revocation lists, allowed certificate names, TLS versions and cipher suites.
 
 `--version` prints the etcd version that the
 store reports to clients.
@@ -715,7 +717,7 @@ The store does not implement every etcd setting:
 ### Replace etcd in a systemd unit
 
 Units with `Type=notify` work: a member sends `READY=1` to `NOTIFY_SOCKET` once it has caught up with a leader. To reuse
-Debian's etcd unit, keep `/etc/default/etcd`, run `systemctl edit etcd` and enter:
+Debian's etcd unit, keep `/etc/default/etcd`, run `systemctl edit etcd` and add these lines in the editor:
 
 ```ini
 [Service]
@@ -734,18 +736,18 @@ A member cannot use etcd's data directory. First restore an etcd snapshot into a
 | `unix://localhost:2379` | The socket file `localhost:2379` in the working directory |
 | `unixs://...` | A Unix socket with TLS; the TLS server name is the part of the file name before the colon |
 
-The client, peer and metrics ports accept every URL format in the table. A member replaces a stale socket file. If the
-socket is in use or the file is not a socket, the member fails to start.
+The client, peer and metrics ports accept every URL format in the table. At startup, a member replaces an existing
+socket file that no process listens on. If the socket is in use or the file is not a socket, the member fails to start.
 
 `--listen-metrics-urls` adds ports that serve only health checks and metrics. `--listen-client-http-urls` adds client
-ports. Unlike in etcd, all client ports serve both gRPC and HTTP. If the JSON API (`keelson help gateway`) is disabled,
-the ports in `--listen-client-http-urls` serve only health checks and metrics.
+ports. Unlike in etcd, client ports serve both gRPC and HTTP. However, if the JSON API (`keelson help gateway`) is
+disabled, the ports in `--listen-client-http-urls` serve only health checks and metrics.
 
 ### Put the write-ahead log on a separate disk
 
 `--wal-dir DIR` stores the write-ahead log (WAL) in `DIR/wal`. The data directory contains a symbolic link to `DIR/wal`.
-A `wal-id` file in each directory lets the member check that the two belong together. To copy or move them, stop the
-member and always include both directories.
+A `wal-id` file in each directory lets the member check that the two belong together. To copy or move a member's data,
+stop the member and include both directories.
 
 | Situation | Result |
 |---|---|
@@ -756,10 +758,11 @@ member and always include both directories.
 | The WAL directory is missing, is empty or belongs to another member | The member fails to start |
 | A restore or a repair replaces the member's data | The previous log is moved to `DIR/before-...` |
 
-If the WAL disk is lost, start the member once with `--discard-log-from=wal`. The member then copies all data from the
-other members. In a single-member cluster, you lose all writes since the last Raft snapshot in the data directory.
+If the WAL disk is lost, start the member once with `--discard-log-from=wal` to confirm that its log is gone. The member
+then copies all data from the other members. In a single-member cluster, you lose all writes since the last Raft
+snapshot in the data directory.
 
-To stop using a WAL directory, replace the `wal` link in the data directory with the directory that it points to.
+To stop using `--wal-dir DIR`, stop the member and replace the `wal` link in the data directory with `DIR/wal` itself.
 `keelson store snapshot restore` also accepts `--wal-dir`.
 
 ### Logging
@@ -795,31 +798,32 @@ Logging never blocks a member. If the log output is too slow, the member drops l
   member regenerates this certificate if it expires within 30 days or is not valid for every host in the member's URLs.
 - As in etcd, `--peer-auto-tls` encrypts peer traffic but does not authenticate peers.
 - The member reads the revocation list at every TLS handshake, and rejects all certificates while the list is
-  unreadable. As in etcd, existing connections stay open. `--client-crl-file` also applies to `--listen-node-urls`, the
-  URLs at which Kubernetes nodes connect to the store.
+  unreadable. As in etcd, existing connections stay open. The list in `--client-crl-file` also applies to connections
+  from Kubernetes nodes (`--listen-node-urls`).
 - If you require client or peer certificates, the corresponding listen URLs must use TLS, or the member fails to start.
-  Two URLs without TLS are allowed, with a warning: the default peer URL (`http://localhost:2380`), and a loopback
-  address or Unix socket that is listed together with a TLS URL.
+  The default peer URL (`http://localhost:2380`) causes only a warning. So does a loopback address or Unix socket
+  without TLS, if the same flag also lists a TLS URL.
 
 ## Operation
 
 - **Compaction.** Automatic compaction is off by default, as in etcd. With `--auto-compaction-retention 5m`, the leader
-  compacts history older than five minutes, every five minutes. If the retention exceeds one hour, it compacts hourly.
-  `--auto-compaction-mode revision` retains a number of revisions instead of a duration.
+  compacts history older than five minutes, every five minutes. If the retention exceeds one hour, the leader compacts
+  hourly. `--auto-compaction-mode revision` retains a number of revisions instead of a duration.
 - **Defragmentation.** A member releases disk space automatically: it stores data in 1 MiB files, and rewrites a file
   when a quarter of it is obsolete. `keelson store defrag` releases the remaining space without blocking the member.
 - **Space quota.** When data and history reach 2 GiB (`--quota-backend-bytes`), the store raises the NOSPACE alarm and
   rejects puts, as etcd does. To recover, delete keys and run `keelson store compact REVISION`. The alarm clears when
   usage drops below 95% of the quota. Nodes, controllers and schedulers can still write until usage exceeds the quota by
   10% or 8 MiB, whichever is larger (`keelson help roles`).
-- **Leases.** Leases do not expire during an outage that is longer than both the election timeout and one second. An
-  outage means that the store is paused, has no leader or cannot commit writes. Afterward, each lease's remaining TTL is
-  extended by the length of the outage, up to 10 seconds.
+- **Leases.** Leases do not expire during an outage. An outage is a period in which the store is paused, has no leader
+  or cannot commit writes. Only periods longer than both the election timeout and one second count as outages. After an
+  outage, each lease's remaining TTL is extended by the length of the outage, up to 10 seconds.
 - **Connection limit.** Every Keelson server reserves one eighth of its open file limit for internal use. This reserve
   is at least 256 file descriptors, but never more than half of the limit. When only the reserve is left, the server
   closes new connections and logs a warning. Peer and metrics connections can still use part of the reserve.
 - **Restart.** A restarted member delays watches and serializable reads until it has recovered the revision that it had
-  before the restart. After a power loss, the member cannot determine that revision, so it also waits for a leader.
+  before the restart. After a power loss, the member cannot determine that revision, so it delays these requests at
+  least until it finds a leader.
 - **Shutdown.** On SIGTERM, a member transfers leadership, completes in-flight requests, closes watches and exits.
 - **Large reads.** Large reads and hash computations do not delay small reads. A large response is produced only as fast
   as the client reads it. If more than 100,000 requests are pending, a member rejects new ones with `too many requests`.
@@ -830,18 +834,19 @@ Logging never blocks a member. If the log output is too slow, the member drops l
 
 ## Limits
 
-- `--max-request-bytes` can be at most 15 MiB. Older Keelson releases have a limit of 6 MiB, which applies to the whole
-  cluster until you upgrade every member.
+- `--max-request-bytes` can be at most 15 MiB. In older Keelson releases, the maximum is 6 MiB. While any member runs
+  such a release, the lower maximum applies to the whole cluster.
 - If a member's disk is full, the member exits with an error message. No acknowledged write is lost.
 - While the store applies a very large `DeleteRange`, other requests wait, but no leader election is triggered. A member
   serves no other requests while it executes a transaction (`Txn`), expires a lease or installs a snapshot from a peer.
 - A `Txn` is rejected if its key ranges contain too many keys in total. The limit is 4,000,000 keys or eight times the
   number of keys in the store, whichever is larger.
-- A `Txn` returns an error if its response reaches 256 MiB while range requests remain. Its writes still take effect.
+- A `Txn` returns an error if its response reaches 256 MiB before all of its range requests have run. Its writes still
+  take effect.
 - Where etcd versions differ, the store behaves like etcd 3.6. The file `Tests/EndToEnd/store/differences.py` in the
   source repository lists how the store differs from etcd 3.4 and 3.5.
-- After a restart or a leader change, etcd resets each lease to its full TTL. Keelson instead restores the TTL that the
-  lease had left at the time of the store's last write.
+- After a restart or a leader change, etcd resets each lease to its full TTL. In Keelson, each lease resumes with its
+  remaining TTL as of the store's last write.
 
 ## In this chapter
 
@@ -1844,7 +1849,7 @@ kubectl wait job/once --for=condition=Complete
 kubectl logs job/once
 ```
 
-If a workload does not start, `keelson why job/once` and `kubectl describe job once` show the reason. See also
+If a workload does not start, `keelson why KIND/NAME` and `kubectl describe KIND/NAME` show the reason. See also
 `keelson help troubleshooting`. For complete example applications, see `keelson help demo`.
 
 ## Choose a controller
@@ -1861,7 +1866,7 @@ Create pods through a controller. A pod that you create directly is not replaced
 | Job | Tasks that run to completion | Runs pods until enough succeed or too many fail | A task can run twice if a node becomes unreachable | `jobs` |
 | CronJob | Scheduled tasks | Creates a Job at each scheduled time | Only the most recent missed run is started | `jobs` |
 
-These objects are used together with a controller:
+You can combine a controller with the following objects:
 
 | Kind | Use it for | Behavior | Main limit | `keelson help` |
 |---|---|---|---|---|
@@ -1882,9 +1887,9 @@ A DaemonSet runs one pod on every eligible node. Eligibility follows the schedul
 As in Kubernetes, the scheduler binds the pods. DaemonSet pods keep running during a drain or a node outage, because
 they automatically tolerate these `node.kubernetes.io/` taints:
 
-- `NoExecute`: `not-ready` and `unreachable`.
-- `NoSchedule`: `disk-pressure`, `memory-pressure`, `pid-pressure` and `unschedulable`. Pods with `hostNetwork` also
-  tolerate `network-unavailable`.
+- The taints `not-ready` and `unreachable`, with the effect `NoExecute`.
+- The taints `disk-pressure`, `memory-pressure`, `pid-pressure` and `unschedulable`, with the effect `NoSchedule`. Pods
+  with `hostNetwork` also tolerate `network-unavailable`.
 
 ### Update a DaemonSet
 
@@ -1913,8 +1918,8 @@ changes, when a pod runs for 30 minutes, or when you delete the failed pod.
 - On a full node, a DaemonSet pod stays `Pending` unless its priority allows it to preempt other pods. See
   `keelson help scheduler`.
 - `maxSurge` does not work with a `hostPort`, because the old pod is still using the port.
-- An unreachable node counts toward `maxUnavailable` or `maxSurge` and can block an update. Raise that value, or delete
-  the Node.
+- An unreachable node counts toward `maxUnavailable` or `maxSurge` and can block an update. To continue the update,
+  raise the limit that the DaemonSet uses, or delete the Node.
 
 ## In this chapter
 
@@ -2033,9 +2038,9 @@ pod that runs to completion has several main containers. For more examples, see 
 ## Startup and termination order
 
 1. The node admits the pod, or fails it with a reason such as `OutOfcpu` or `NodePorts`.
-2. The node starts pulling all of the pod's images. Each container waits only for its own image. In the meantime, the
-   node creates the sandbox (the pod's shared namespaces), the network and the volumes.
-3. Init containers run one at a time. A sidecar delays the next container only until the sidecar has started.
+2. The node starts pulling all of the pod's images. Each container waits only for its own image. While the images are
+   being pulled, the node creates the sandbox (the pod's shared namespaces), the network and the volumes.
+3. Init containers run one at a time. The container after a sidecar starts as soon as the sidecar has started.
 4. The main containers start. For each container, the node runs the `postStart` hook, then the startup probe, and then
    the other probes.
 5. To terminate a container, the node runs the `preStop` hook, sends the stop signal, and sends SIGKILL when the grace
@@ -2043,13 +2048,14 @@ pod that runs to completion has several main containers. For more examples, see 
 6. The node removes the network, the volumes and the sandbox. Logs are retained until the pod is deleted. The last lines
    of each log remain available for one day after that. See `keelson help gone`.
 
-The time that a `preStop` hook runs counts against the grace period. If the hook is still running when the grace period
+The grace period includes the time spent in the `preStop` hook. If the hook is still running when the grace period
 expires, the hook is interrupted and the container gets 2 more seconds. Sidecars stop last, in reverse order, and do not
 prevent a pod from succeeding.
 
 ## Troubleshoot a waiting container
 
-`keelson why pod/NAME` and `kubectl describe pod` show the reason and a message. The node retries automatically.
+`keelson why pod/NAME` and `kubectl describe pod` show why a container is waiting. The node keeps trying to start the
+container.
 
 | Reason | Meaning |
 |---|---|
@@ -2065,7 +2071,7 @@ If a container fails to start and its restart policy prevents a retry, it termin
 
 The first restart of a container is immediate. The second waits 10 seconds, and the delay then doubles up to 5 minutes.
 To change the initial delay, set `--restart-backoff` on the node agent (Keelson's kubelet). The delay is reset after the
-container has run for 10 minutes. Failed image pulls use the same back-off.
+container has run for 10 minutes. Failed image pulls are retried with the same back-off as container restarts.
 
 Each time a container starts, the node resolves the container's environment variables again and applies
 `imagePullPolicy`. After a reboot of the host, init containers run again.
@@ -2076,7 +2082,8 @@ A container without a readiness probe becomes ready after 1 second, or earlier i
 example, waiting for a connection). Unlike in Kubernetes:
 
 - A container that exits immediately is never reported as ready.
-- If a container exits within 5 seconds of starting, it must run longer than it did last time to become ready again.
+- If a container exits within 5 seconds of starting, it becomes ready after a restart only when it has run longer than
+  before the restart.
 
 A pod created by `kubectl run -i` without `--restart` is ready as soon as it runs, as in Kubernetes, so that kubectl can
 attach to it.
@@ -2099,9 +2106,9 @@ accepted.
 | No proxy is running, no Service selects the pod, or the pod is force-deleted | None |
 | The pod's Services are headless or set `publishNotReadyAddresses` | None |
 
-A Service proxy that has been unresponsive for 10 seconds no longer delays pod termination. The node never waits for
-third-party ingress controllers or load balancers that watch EndpointSlices directly. If a Service has no ready pod
-left, a terminating pod receives connections until it exits.
+When terminating a pod, a node does not wait for a Service proxy that has been unresponsive for 10 seconds. The node
+never waits for third-party ingress controllers or load balancers that watch EndpointSlices directly. If a Service has
+no ready pod left, a terminating pod receives connections until it exits.
 
 ## Update a running pod
 
@@ -2127,10 +2134,10 @@ sidecars, probes, lifecycle hooks, resource limits, `activeDeadlineSeconds`, and
 and Secrets. They differ from container pods as follows:
 
 - Fields that need a container, such as volumes and `securityContext`, are rejected. The error names the field.
-- The processes get no service account token, Service environment variables or termination messages.
+- Host processes get no service account token, Service environment variables or termination messages.
 - Environment variables are not updated when a process restarts.
 - A missing ConfigMap or Secret prevents all of the pod's processes from starting.
-- Changing resource limits restarts the processes, but changing the image does not.
+- Changing a pod's resource limits restarts its processes, but changing the image does not.
 - Init containers do not run again after a reboot.
 
 ## Limits
@@ -2165,8 +2172,8 @@ kubectl patch pod web --subresource resize \
 ```
 
 A pod's containers share the network, host name and IPC namespace, but not the file system. They share the PID namespace
-only with `shareProcessNamespace`. If a container uses an unsupported field, it does not start, and
-`kubectl describe pod` names the field.
+only with `shareProcessNamespace`. A container that uses an unsupported field does not start, and `kubectl describe pod`
+names the field.
 
 ## Security context
 
@@ -2187,7 +2194,7 @@ only with `shareProcessNamespace`. If a container uses an unsupported field, it 
 | `spec.hostUsers: false` | Runs the pod in a user namespace, so root in the pod is not root on the host. Requires Linux 5.19. | The host's users |
 
 The pod annotation `keelson.dev/image-user: NAME[:GROUP]` overrides the `USER` of the pod's images. Unlike `runAsUser`,
-the annotation accepts user and group names. If both are set, `runAsUser` takes precedence.
+the annotation accepts user and group names. `runAsUser` takes precedence over the annotation.
 
 ### Seccomp profiles
 
@@ -2197,23 +2204,27 @@ the `SYS_ADMIN` capability to create Linux namespaces or mounts. Keyrings, io_ur
 The profile allows only the host's native architecture, so 32-bit programs are killed.
 
 The built-in `Localhost` profile `keelson.dev/builds` is like `RuntimeDefault`, but allows creating Linux namespaces and
-mounts. It requires `hostUsers: false` and the `SETUID` capability.
+mounts. To use `keelson.dev/builds`, the pod must set `hostUsers: false`, and the container must have the `SETUID`
+capability.
 
 ### The default AppArmor profile
 
 On a host with AppArmor, the node agent loads the profile `keelson-default` when it starts. This requires
-`apparmor_parser`, from the Debian package `apparmor`. If the profile cannot be loaded, the node agent logs a warning,
-rejects `RuntimeDefault`, and runs containers that specify no profile unconfined.
+`apparmor_parser`, from the Debian package `apparmor`. If the profile cannot be loaded, the node agent logs a warning
+and rejects containers that request the `RuntimeDefault` AppArmor profile. Containers that specify no profile then run
+unconfined.
 
-The profile denies mounts, changes to host-wide settings in `/proc` and `/sys`, and signals or `ptrace` to processes that
-have another profile. A container that mounts file systems must be privileged or set `appArmorProfile.type` to
-`Unconfined`. Containers with the seccomp profile `keelson.dev/builds` are unconfined by default.
+The `keelson-default` profile prevents a container from mounting file systems and from changing host-wide settings in
+`/proc` and `/sys`. It also denies signals and `ptrace` to processes that have another profile. A container that mounts
+file systems must be privileged or set `appArmorProfile.type` to `Unconfined`. Containers with the seccomp profile
+`keelson.dev/builds` have no AppArmor profile by default.
 
 ## Resource requests and limits
 
-The cgroup of a container is `/keelson/pod-UID-*/container-NAME-ID`. The pod's cgroup gets the highest total request of
-any containers that run at the same time, plus the pod's `overhead`. Its limits are calculated in the same way. The node
-also limits the number of processes in each pod (`keelson help nodes`).
+The cgroup of a container is `/keelson/pod-UID-*/container-NAME-ID`. For the pod's cgroup, the node adds up the requests
+of containers that run at the same time. It uses the highest such sum, plus the pod's `overhead`. The limits of the
+pod's cgroup are calculated in the same way. The node also limits the number of processes in each pod
+(`keelson help nodes`).
 
 | Field | cgroup v1 and hybrid | cgroup v2 |
 |---|---|---|
@@ -2235,11 +2246,12 @@ killed when its timeout expires. While a pod is terminating, only its readiness 
 An HTTP probe that is redirected to another host succeeds, and the node records a `ProbeWarning` event.
 
 Exec probes are normally started without runc, by `keelson probe-runner` (a child process of the node agent). Lifecycle
-hooks use the slower `runc exec`. Exec probes also use `runc exec` if the container has any of the following:
+hooks use the slower `runc exec`. Exec probes also use `runc exec` in the following cases:
 
-- A runtime other than runc or crun (`keelson help runtimes`)
-- The `SYS_ADMIN`, `SYS_PTRACE`, `PERFMON` or `CHECKPOINT_RESTORE` capability
-- A seccomp profile, if the runtime is crun or the kernel does not let the node agent read the container's seccomp filter
+- The container uses a runtime other than runc or crun (`keelson help runtimes`).
+- The container has the `SYS_ADMIN`, `SYS_PTRACE`, `PERFMON` or `CHECKPOINT_RESTORE` capability.
+- The container has a seccomp profile and uses crun.
+- The container has a seccomp filter that the kernel does not let the node agent read.
 
 A lifecycle hook might run twice. An HTTP hook succeeds with any status code. If a hook leaves a background process
 running, the output of that process is discarded.
@@ -2253,13 +2265,13 @@ running, the output of that process is discarded.
   variables and arguments of a container are limited to 2 MiB in total. In a pod with more than eight containers, the
   limit per container is 16 MiB divided by the number of containers. A container that exceeds a limit waits with
   `CreateContainerConfigError`.
-- A pod can have up to 256 containers, 256 init containers and 1,024 volumes. Its volumes can reference a total of 1,024
-  ConfigMaps, Secrets and tokens. The pod's files from ConfigMaps, Secrets and the downward API are limited to 64 MiB in
-  total.
+- A pod can have up to 256 containers, 256 init containers and 1,024 volumes. Its volumes can reference up to 1,024
+  ConfigMaps, Secrets and service account tokens in total. The pod's files from ConfigMaps, Secrets and the downward API
+  are limited to 64 MiB in total.
 - An image can have up to 200 layers.
 - Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container.
-- `resources.claims` and huge pages are rejected. Extended resources count toward node capacity, but no devices are
-  attached.
+- `resources.claims` and huge pages are rejected. The scheduler counts requests for extended resources, but containers
+  get no devices.
 
 """#),
   ManualPage(topic: "runtimes", aliases: [], chapter: "Workloads", title: "Container runtimes and RuntimeClasses", text: #"""
@@ -2281,8 +2293,8 @@ kubectl run web --image=nginx --overrides='{"spec":{"runtimeClassName":"crun"}}'
 
 ## Runtime handlers
 
-Once a minute, the node agent (Keelson's kubelet) looks for these programs in its `PATH` and in
-`/usr/local/nvidia/toolkit`. The Node lists the handlers that it found in `status.runtimeHandlers`.
+Once a minute, the node agent (Keelson's kubelet) looks for the following programs in its `PATH` and in
+`/usr/local/nvidia/toolkit`. The Node's `status.runtimeHandlers` field lists the available handlers.
 
 | Handler | Program |
 |---|---|
@@ -2291,16 +2303,17 @@ Once a minute, the node agent (Keelson's kubelet) looks for these programs in it
 | `nvidia-cdi` | `nvidia-container-runtime.cdi` |
 | `nvidia-experimental` | `nvidia-container-runtime-experimental` |
 
-The handler `process` runs a pod without containers (`keelson help pods`). Two node agent flags configure the other
-handlers. Set them with `--agent-flag NAME=VALUE`.
+The handler `process` runs a pod without containers (`keelson help pods`). To configure the container runtime handlers,
+pass the following flags to the node agent with `--agent-flag NAME=VALUE`.
 
 | Flag | Description |
 |---|---|
 | `--runtime-handler NAME=PATH` | Adds a handler, or changes the program of one. Can be repeated. |
 | `--default-runtime NAME` | The handler for pods without a RuntimeClass. The default is runc, or crun if runc is not installed. |
 
-If a node does not have a pod's handler, the containers wait with the reason `CreateContainerConfigError`, and the message
-lists the node's handlers. To keep such pods off the node, set `scheduling.nodeSelector` in the RuntimeClass.
+If a node lacks the handler of a pod's RuntimeClass, the containers wait with the reason `CreateContainerConfigError`.
+Their status message lists the node's handlers. To keep such pods off the node, set `scheduling.nodeSelector` in the
+RuntimeClass.
 
 ## Limits
 
@@ -2429,23 +2442,23 @@ docker save app:1 | keelson image load
 keelson image rm nginx
 ```
 
-- `pull` expands short names as Docker does: `nginx` means `docker.io/library/nginx:latest`.
-- `build` copies programs from this host into the image's `/usr/bin`. It adds their dynamic loader, the libraries that
-  `ldd` lists, a few files in `/etc`, and the links for busybox commands. It does not add data files or script
-  interpreters.
-- `load` accepts OCI archives and `docker save` archives, either uncompressed or compressed with gzip or zstd. If the
-  archive does not name the image, set a name with `--name`.
-- `save` writes one file that is valid as both an OCI archive and a `docker save` archive.
-- `push` copies an image to the registry of a running cluster. See `keelson help registry`.
-- `rm` accepts a name or an image ID. It does not remove an image that a pod is using.
+- `keelson image pull` expands short names as Docker does: `nginx` means `docker.io/library/nginx:latest`.
+- `keelson image build` copies programs from this host into the image's `/usr/bin`. It adds their dynamic loader, the
+  libraries that `ldd` lists, and basic files such as `/etc/passwd`. For busybox, it adds a symbolic link for each
+  command. The build does not add data files or script interpreters.
+- `keelson image load` accepts OCI archives and `docker save` archives, either uncompressed or compressed with gzip or
+  zstd. If the archive does not name the image, set a name with `--name`.
+- `keelson image save` writes one file that is valid as both an OCI archive and a `docker save` archive.
+- `keelson image push` copies an image to the registry of a running cluster. See `keelson help registry`.
+- `keelson image rm` accepts a name or an image ID. It does not remove an image that a pod is using.
 
 When you build or load an image, use a tag other than `latest`. With `latest`, the default `imagePullPolicy` is
 `Always`, so the node tries to pull the image from a registry.
 
 ## Registry mirrors and credentials
 
-`DIR/registries.yaml` uses the same format as in k3s, and is read on every pull. Each host needs its own copy. This
-example shows all supported keys; any other key is reported as an error.
+The file `registries.yaml` in the cluster directory uses the same format as in k3s, and is read on every pull. Each host
+needs its own copy. This example shows all supported keys; any other key is reported as an error.
 
 ```yaml
 mirrors:
@@ -2471,9 +2484,9 @@ stall-timeout: 60s
 | `tls` | Applies to the server, and to its token service and redirect targets unless they have their own entry. `ca_file` is trusted in addition to the host's CA certificates. |
 | `stall-timeout` | A download fails if the server sends no data for this long. The default is 60s and the maximum is 1h. |
 
-The node tries the mirrors in order, and then the registry itself. With `disable-default-registry-endpoint`, the node
-contacts the registry itself only if no mirrors are configured for it. If a pull fails, the error includes the result
-from each endpoint.
+The node tries the mirrors in order, and then the registry itself. If `registries.yaml` sets
+`disable-default-registry-endpoint`, the node skips the registry itself, unless the registry has no mirrors. If a pull
+fails, the error includes the result from each endpoint.
 
 The node reads the host's CA certificates from the usual paths of Debian, Fedora, RHEL, SUSE and Alpine. To use other
 paths, set `SSL_CERT_FILE` or `SSL_CERT_DIR`. The node follows a redirect from HTTPS to HTTP only for content whose digest
@@ -2481,13 +2494,14 @@ it already knows, such as a layer. Credentials are never sent to another scheme,
 
 ### Image pull secrets
 
-The node matches a pod's `imagePullSecrets` against both the image name and the mirror name, using the kubelet's rules.
-The pod's credentials for a registry are therefore also sent to that registry's mirrors. The node tries these secrets
+The node selects credentials from a pod's `imagePullSecrets` by the kubelet's matching rules. A registry mirror receives
+the credentials that match either the mirror's address or the original image name. The node tries the pod's secrets
 before the credentials in `registries.yaml`. If a cached image was pulled with a secret, another pod can use the image
 only with the same secret or with credentials that the registry accepts.
 
-The same applies to the layers of such an image. If an image in another repository lists one of these layers, and the
-pod does not have the secret, the node downloads the layer again from that repository.
+If an image was pulled with a secret, access to its cached layers is also restricted. A pod without that secret might
+use an image from another repository that has one of the same layers. The node then downloads the layer again from the
+other repository.
 
 ### Credential providers
 
@@ -2510,9 +2524,10 @@ keelson up --agent-flag image-credential-provider-config=/etc/keelson/providers.
   --agent-flag image-credential-provider-bin-dir=/usr/local/libexec/providers
 ```
 
-The node agent reads the configuration when it starts. It runs a provider for at most one minute, and caches the
-response as `cacheKeyType` and `cacheDuration` specify. The credentials are tried after the pod's secrets and before those
-in `registries.yaml`. Every pod on the node can use them. If a provider fails, the pull continues without it.
+The node agent reads the `CredentialProviderConfig` at startup. It runs a provider for at most one minute, and caches
+the response as `cacheKeyType` and `cacheDuration` specify. A provider's credentials are tried after the pod's
+`imagePullSecrets` and before the credentials in `registries.yaml`. Every pod on the node can use a provider's
+credentials. If a provider fails, the pull continues without it.
 
 ## Pull through an HTTP proxy
 
@@ -2525,13 +2540,14 @@ HTTP_PROXY=http://ada:secret@proxy.example:3128
 NO_PROXY=.corp.example,mirror.example:5000,10.0.0.0/8
 ```
 
-A running node keeps the values that it was started with. Note that `sudo` removes these variables unless you run
-`sudo -E`. Pods do not inherit them.
+A node reads the proxy environment variables only at startup. `sudo` removes these variables unless you run `sudo -E`.
+Pods do not inherit them.
 
-`NO_PROXY` is a comma-separated list, with the same rules as in Go and containerd. `corp.example` matches that domain and
-its subdomains, and `.corp.example` only the subdomains. An IP address or CIDR range matches only a registry that is
-specified by IP address. A domain or an IP address can have a port, and `*` matches all hosts. Loopback addresses and the
-cluster's registry are always reached directly. If the proxy inspects TLS, add its CA to the host's CA certificates.
+`NO_PROXY` is a comma-separated list, with the same rules as in Go and containerd. `corp.example` matches that domain
+and its subdomains, and `.corp.example` only the subdomains. An IP address or CIDR range matches only a registry that is
+specified by IP address. A domain or IP address in the list can end in `:PORT`. The entry `*` matches all hosts.
+Loopback addresses and the cluster's registry are always reached directly. If the proxy inspects TLS, add its CA to the
+host's CA certificates.
 
 ## Image pulls
 
@@ -2539,25 +2555,28 @@ A node pulls up to 8 images in parallel, and up to 3 layers of each image. Every
 every unpacked layer against its `diff_id`. An interrupted download resumes where it stopped, even if the process was
 killed. If the server rejects the range request, the download starts again from the beginning.
 
-- For a cached image, the node sends only a HEAD request, unless the tag has changed or the pod has another pull secret.
-  Docker Hub does not count HEAD requests toward its rate limit.
-- After status 408, 429, 500, 502, 503 or 504, or a closed connection, a request is retried up to four times. A manifest
-  request is retried only once if another endpoint remains. The node waits as long as `Retry-After` specifies, and tries
-  the next endpoint or fails the pull if that is more than 30 seconds.
-- If a registry has several IP addresses, the node tries the next one after 250 ms, and alternates between IPv6 and IPv4.
-  The requests of a pull share connections.
+- For a cached image, the node normally sends only a HEAD request. It downloads the manifest again if the tag has
+  changed, or if the image is private and the pod's pull secret is new for that image. Docker Hub does not count HEAD
+  requests toward its rate limit.
+- If a registry closes the connection or returns HTTP 408, 429, 500, 502, 503 or 504, the node retries up to four times.
+  For a manifest, the limit is one retry while there is still another mirror or the registry itself to try. The node
+  honors a `Retry-After` delay of up to 30 seconds. If the delay is longer, the node tries the next server, or fails the
+  pull if none is left.
+- If a registry has several IP addresses, the node tries the next one after 250 ms, and alternates between IPv6 and
+  IPv4.
 
 A failed pull is reported in the pod's status as `ErrImagePull`, and is retried with a back-off.
 
 ## Platforms and file metadata
 
-From a multi-platform image, the node pulls the variant for its own architecture. If there is none, an amd64 node uses
-386, and an arm64 node uses 32-bit arm. A single-platform Linux image is pulled regardless of the architecture that it
-declares. If the node cannot run its programs, the container fails with `exec format error`.
+From a multi-platform image, the node pulls the variant for its own architecture. If there is none, an amd64 node pulls
+the 32-bit x86 variant (`386`), and an arm64 node pulls the 32-bit `arm` variant. A single-platform Linux image is
+pulled regardless of the architecture that it declares. If the node cannot run the image's programs, the container fails
+with `exec format error`.
 
 Files have the same names, modes, owners, links, extended attributes and modification times as with containerd. If a
 layer contains files in a directory but no entry for the directory itself, the directory inherits its mode, owner and
-extended attributes from the lower layers. There are three differences from containerd:
+extended attributes from the lower layers. Keelson unpacks layers differently from containerd in three ways:
 
 - A file's access time is set to its modification time.
 - SELinux labels in a layer are ignored.
@@ -2575,16 +2594,18 @@ usage falls to `--image-gc-low-threshold` (default 80%). Images that a pod used 
 - Unpacking requires the `gzip` and `zstd` programs, from the Debian packages of the same names.
 - Signature verification, `https://` and `socks5://` proxy URLs, and proxy authentication other than Basic are not
   supported.
-- `keelson image pull` does not run credential providers. Providers with `tokenAttributes` are rejected.
+- `keelson image pull` does not run kubelet credential providers. The node agent rejects a `CredentialProviderConfig`
+  that contains `tokenAttributes`.
 - The following are rejected: digests other than SHA-256, schema 1 manifests, sparse files in the old GNU tar format, hard
   links into another layer, zstd windows larger than 128 MiB, and images without layers.
-- The `urls` field of a layer is ignored.
-- An image that an earlier Keelson release unpacked keeps its file metadata. To unpack it again, remove it and all images
-  that share its layers with `keelson image rm`.
-- As with containerd, if a layer contains `bin/x` but no entry for `bin`, the directory `bin` hides a symbolic link with
-  that name in a lower layer.
+- Layers are never downloaded from the `urls` that an image manifest lists for them.
+- After a Keelson upgrade, the files of cached images keep the metadata that the earlier release set. To have an image
+  unpacked again, run `keelson image rm` on it and on all images that share its layers.
+- If a layer contains `bin/x` but no entry for `bin`, then `bin` becomes a directory, as with containerd. This directory
+  hides any symbolic link named `bin` in a lower layer.
 - Each layer is unpacked separately for overlayfs. If a layer deletes a file that no lower layer contains, the whiteout
-  (deletion marker) can appear in directory listings. An opaque whiteout in the root directory has no effect.
+  (deletion marker) can appear in directory listings. An opaque whiteout in a layer's root directory does not hide the
+  files of lower layers.
 - A container's image can have up to 200 distinct layers.
 - A pull continues to completion even if its pod is deleted.
 
@@ -2680,8 +2701,9 @@ that path.
 
 ## Limits
 
-- Keelson rejects huge pages, `volumeDevices`, `mountOptions` and any volume type that is not listed on this page, unless
-  no container mounts the volume. The error identifies the field. A pod with `hostUsers: false` cannot use `hostPath` volumes or PVCs.
+- Keelson rejects huge pages, `volumeDevices`, `mountOptions` and any volume type that is not listed on this page. The
+  error identifies the field. A volume that no container mounts is ignored. A pod with `hostUsers: false` cannot use
+  `hostPath` volumes or PVCs.
 - If an image declares a `VOLUME` at a path inside a volume that you mount, files at that path are stored in your
   volume. In contrast, containerd stores them in a separate directory, which it deletes with the container.
 - An environment variable cannot contain binary data. A container does not start while its `env` refers to a ConfigMap
@@ -3767,7 +3789,8 @@ starts the proxy.
 | `externalIPs`, and the IPs in the status of a `LoadBalancer` Service | Any network that routes the IP to a node | The node's IP |
 
 - TCP, UDP and SCTP are supported.
-- A Service without endpoints refuses connections immediately. So do unused addresses and ports in the Service range.
+- A Service without endpoints refuses connections immediately. Connections to unused addresses and ports in the Service
+  IP range are also refused.
 - Headless and `ExternalName` Services exist only as DNS records. See `keelson help dns`.
 - A Service without a selector uses the EndpointSlices or Endpoints that you create. When you delete a Service, its
   Endpoints object is deleted immediately, regardless of finalizers.
@@ -3790,8 +3813,8 @@ serving.
 | `trafficDistribution` | Prefers endpoints in the same zone (`PreferClose`, `PreferSameZone`) or on the same node (`PreferSameNode`) |
 | `publishNotReadyAddresses` | All endpoints are treated as ready |
 
-When an endpoint is removed from a Service, its TCP connections stay open, and its UDP flows move to another endpoint
-immediately. A deleted pod receives SIGTERM only after the proxies have stopped sending it new connections. See
+When an endpoint is removed from a Service, TCP connections to that endpoint stay open, and UDP flows move to another
+endpoint immediately. A deleted pod receives SIGTERM only after the proxies have stopped sending it new connections. See
 `keelson help pods`.
 
 ## Split traffic by weight
@@ -3800,16 +3823,16 @@ immediately. A deleted pod receives SIGTERM only after the proxies have stopped 
 kubectl annotate service web keelson.dev/weights='track: stable=95, canary=5'
 ```
 
-In this example, the `keelson.dev/weights` annotation groups the pods by their `track` label. A group's weight (0 to
-100) determines its share of new connections and Ingress requests, regardless of its pod count. In nftables mode, each
-node changes all weights atomically. To shift the weights in automated steps, see `keelson help canaries`.
+The `keelson.dev/weights` annotation groups a Service's pods by the value of a label, such as `track`. A group's weight
+(0 to 100) determines its share of new connections and Ingress requests, regardless of its pod count. In nftables mode,
+each node changes all weights atomically. To shift the weights in automated steps, see `keelson help canaries`.
 
 - If a group has no ready pods, its traffic goes to the other groups. Groups with weight 0 receive traffic only if no
   other pod is ready.
 - With a `Local` traffic policy, each node applies the weights only to its own ready pods.
 - `trafficDistribution` does not change the weights. It prefers nearby pods only within each weighted group of pods.
-- A pod that is in none of the weighted groups gets its usual share of traffic: for example, 10% if the Service has ten
-  ready pods.
+- A pod that is in none of the weighted groups gets the share of traffic that it would get without weights: for example,
+  10% if the Service has ten ready pods.
 - With session affinity, a client keeps using the same pod until that pod's share of traffic drops to zero.
 - Weights are ignored by headless Services, by other programs that read EndpointSlices, and by nodes that run a Keelson
   release without this feature.
@@ -3826,21 +3849,22 @@ node changes all weights atomically. To shift the weights in automated steps, se
 | `--metrics-address` | 127.0.0.1:10249 | Serves `/healthz`, `/metrics`, `/proxyMode` and `/readyz`; `/readyz` succeeds when the rules are synced |
 | `--healthz-bind-address` | 0.0.0.0:10256 | Serves `/healthz` for external load balancers: status 200 when the rules are synced, otherwise 503 |
 
-To connect to the store, use `--endpoints`, `--cacert`, `--cert` and `--key`, as for `keelson agent`.
+To connect `keelson proxy` to the store, set `--endpoints`, `--cacert`, `--cert` and `--key`, as for `keelson agent`.
 
 - Only one proxy can run in a network namespace. A second proxy fails to start.
-- The rules remain in place if the proxy exits or loses its connection to the store. A restarted proxy first loads all
-  Services and then updates only the outdated rules.
-- If you restart the proxy in a different mode, it removes the rules of the previous mode. Open connections can break.
+- The forwarding rules remain in the kernel if the proxy exits or loses its connection to the store. A restarted proxy
+  first loads all Services and then updates only the outdated rules.
+- If you restart the proxy with a different `--proxy-mode`, it removes the rules of the previous mode. Open connections
+  can break.
 - If another program changes the proxy's rules or routes (drift), the proxy reverts the change. The proxy also
   increments `keelson_proxy_drift_repairs_total` and records the event `DriftRepaired` on the Node.
-- If the kernel rejects an update, the proxy retries with a backoff of up to 5 s. The Node condition `ServiceProxyReady`
-  and the event `ProxyFault` report the error.
+- If the kernel rejects an update of the forwarding rules, the proxy retries with a backoff of up to 5 s. The Node
+  condition `ServiceProxyReady` and the event `ProxyFault` report the error.
 
 ### Connection tracking (conntrack)
 
-At startup, the proxy sets these sysctls under `net.netfilter` to kube-proxy's defaults. `keelson down` does not reset
-them.
+At startup, the proxy sets the following sysctls under `net.netfilter` to kube-proxy's defaults. `keelson down` does not
+reset them.
 
 | Sysctl | Value | Not changed if |
 |---|---|---|
@@ -3859,27 +3883,28 @@ keelson proxy --node n1 --node-ip 192.0.2.10 --table table.yaml
 keelson proxy --cleanup       # after stopping the proxy: remove the rules and routes of both modes
 ```
 
-To update the file, write a new file and rename it over the old one. The proxy logs `synced Service rules` after it has
-applied each version. If the new file is empty or invalid, the proxy keeps the previous rules.
+To update the file that you passed to `keelson proxy --table`, write a new file and rename it over the old one. The
+proxy logs `synced Service rules` after it has applied each version. If the new file is empty or invalid, the proxy
+keeps the previous rules.
 
 ## Limits
 
 - With a `Local` traffic policy, a node without local endpoints refuses connections, whereas kube-proxy drops the
   packets. With `externalTrafficPolicy: Local`, a node port forwards only to local endpoints, even if the client is a
   pod or node.
-- On an external IP with `externalTrafficPolicy: Local`, a node without local endpoints drops packets from other
-  machines. Connections from the node itself and its pods go to any endpoint.
-- If a machine on the nodes' network routes the Service range to a node, that machine can reach cluster IPs. In IPVS
+- With `externalTrafficPolicy: Local`, a node without local endpoints drops packets that other machines send to the
+  Service's external IP. Connections to that IP from the node or its pods can go to endpoints on any node.
+- If a machine on the nodes' network routes the Service IP range to a node, that machine can reach cluster IPs. In IPVS
   mode, nodes also reply to ARP requests for cluster IPs, unless `net.ipv4.conf.all.arp_ignore` is 1.
 - Any user who can set `externalIPs` can intercept the cluster's traffic to those addresses. External IPs inside the pod
   range or the Service range are ignored.
-- If two Services use the same address and port, the Service that uses it as a node port receives the traffic. If
-  neither does, the older Service receives the traffic.
+- If two Services use the same address and port, a node port takes precedence over other address types. If neither
+  Service uses the port as a node port, the older Service receives the traffic.
 - On each node, one Service can have up to 50,000 combinations of IP address and port, 250,000 endpoints, and 5,000
-  source ranges. Each endpoint counts once per combination: for example, twice if the Service has two IP addresses and
-  one port. The proxy ignores excess entries and reports a warning.
-- In nftables mode, all Services together are limited to 190,000 combinations of IP address and port, and to 750,000
-  endpoints. Use a ResourceQuota to limit the number of Services.
+  source ranges. Each endpoint counts once for every such combination. For example, it counts twice if the Service has
+  two IP addresses and one port. The proxy ignores entries beyond these limits and logs a warning.
+- In nftables mode, a node supports 190,000 pairs of Service IP address and port, and 750,000 endpoints, in total for
+  all Services. Use a ResourceQuota to limit the number of Services.
 - Topology hints and the `topology-mode` annotation are ignored. Use `trafficDistribution` instead.
 - If you remove an external IP while the proxy is not running, existing UDP flows to that IP still reach the same pod
   until they become idle.
@@ -3905,10 +3930,10 @@ Except as listed in "Limits", Services behave the same in both modes (`keelson h
 If the kernel does not load IPVS on demand, run `modprobe ip_vs` first.
 
 Kubernetes has deprecated the IPVS mode of kube-proxy. That mode needed its own firewall rules, because IPVS cannot
-reject or masquerade connections. Those rules lacked the features and fixes of kube-proxy's other modes. In Keelson,
-IPVS only selects the endpoint. Keelson's IPVS mode needs little maintenance, because it shares its firewall rules,
-Service tracking code and tests with nftables mode. IPVS also provides features that nftables lacks: least-connection
-scheduling, consistent hashing and per-endpoint statistics.
+reject or masquerade connections. Features and fixes that were added to kube-proxy's other modes were missing from those
+rules. In Keelson, IPVS only selects the endpoint. Keelson's IPVS mode needs little maintenance, because it shares its
+firewall rules, Service tracking code and tests with nftables mode. IPVS also provides features that nftables lacks:
+least-connection scheduling, consistent hashing and per-endpoint statistics.
 
 ### Load balancing algorithms (schedulers)
 
@@ -3920,8 +3945,8 @@ scheduling, consistent hashing and per-endpoint statistics.
 | `sh` | Selected by a hash of the client IP |
 | `mh` | Selected by a consistent hash of the client IP and port, so few clients move when endpoints change |
 
-Algorithms that count connections see only those that the local node forwarded. A Service that splits its traffic by
-weight always uses `wrr`.
+Each node counts only the connections that it forwarded itself. A Service that splits its traffic by weight (the
+`keelson.dev/weights` annotation) always uses `wrr`.
 
 Changing the scheduler does not break open connections, but the kernel can briefly refuse new ones. If your cluster uses
 `rr`, run `keelson up --ipvs-scheduler wrr` once before you use canary rollouts. Otherwise, every canary rollout can
@@ -3929,9 +3954,10 @@ cause refused connections, because it switches its Service to `wrr` to split tra
 
 ### Connection draining
 
-When an endpoint is removed from a Service, its weight is set to 0. The endpoint keeps its existing connections and
-receives no new ones. The proxy deletes the endpoint when IPVS tracks no more connections to it, or after 15 minutes.
-Restarting the proxy resets the 15-minute timer. UDP endpoints are deleted immediately.
+When an endpoint is removed from a Service, the proxy sets the endpoint's IPVS weight to 0. The endpoint keeps its
+existing connections and receives no new ones. The proxy deletes the endpoint from IPVS when no tracked connections to
+the endpoint remain, or after 15 minutes. Restarting the proxy resets the 15-minute timer. UDP endpoints are deleted
+immediately.
 
 ### Inspect the IPVS rules
 
@@ -3942,8 +3968,8 @@ Restarting the proxy resets the 15-minute timer. UDP endpoints are deleted immed
 | `ip rule` | One routing rule per Service port on an external IP; the IP's other ports and ARP are unaffected |
 
 The proxy does not modify the virtual services of other programs, such as keepalived. However, it overwrites or deletes
-any virtual service that is in the Service IP range or uses a Service's address and port. It does the same if the
-virtual service has the IPVS flag that marks Keelson's own entries (`flag-3` in `ipvsadm`).
+any virtual service that is in the Service IP range or uses a Service's address and port. The proxy also overwrites or
+deletes any virtual service for which `ipvsadm` shows `flag-3`, because Keelson marks its own entries with this flag.
 
 Under `net.ipv4.vs`, the proxy sets `conntrack`, `expire_nodest_conn` and `expire_quiescent_template` to 1. It sets
 `conn_reuse_mode` to 1 on Linux 5.9 or later, and to 0 on older kernels. These sysctls also affect other programs that use
@@ -3961,9 +3987,10 @@ nft list map ip keelson-services endpoints
     10.96.0.20 . tcp . 80 . 1 : 10.244.1.7 . 8080
 ```
 
-A frontend is one combination of a Service's address, protocol and port. Each entry in the `endpoints` map assigns one
-endpoint to a frontend and an index (0, 1, and so on). A new connection uses a random entry. An endpoint normally has
-one entry. If the Service splits its traffic by weight, each endpoint has about 20 entries on average.
+A frontend is one combination of a Service's address, protocol and port. In the `endpoints` map, each key is a frontend
+plus an index (0, 1, and so on), and each value is an endpoint. A new connection uses a random entry of its frontend. An
+endpoint normally has one entry. If the Service splits its traffic by weight, endpoints with higher weights have more
+entries; the average is about 20.
 
 | Set or map | Contents |
 |---|---|
@@ -3976,8 +4003,8 @@ one entry. If the Service splits its traffic by weight, each endpoint has about 
 | `affinity-10800s`, `affinity-endpoints` | Frontends with `sessionAffinity`, grouped by timeout, and their endpoints |
 | `affinity-clients` | The endpoint assigned to each client; `nft flush map` resets all assignments |
 
-Both modes use the same nftables rules to reject connections, restrict source ranges and masquerade traffic. In IPVS
-mode, these rules are in the table `keelson-ipvs`.
+IPVS mode uses the same nftables rules to reject connections, restrict source ranges and masquerade traffic, but keeps
+them in the table `keelson-ipvs`.
 
 - Each update is applied as one transaction. Open TCP connections keep their endpoint, even after the endpoint leaves
   the Service.
@@ -3990,7 +4017,7 @@ mode, these rules are in the table `keelson-ipvs`.
   `hostPort` use the same address and port, the Service receives the traffic.
 - If another program modifies the proxy's nftables table, the proxy reverts the change. Put your own rules in a separate
   table.
-- A ruleset saved with `nft list ruleset` can be loaded again after `nft flush ruleset`.
+- After `nft flush ruleset`, you can restore the proxy's table by passing saved `nft list ruleset` output to `nft -f`.
 
 ## Limits
 
@@ -3999,29 +4026,31 @@ mode, these rules are in the table `keelson-ipvs`.
 - IPVS drops its entry for a TCP connection that is idle for 15 minutes. Use TCP keep-alives, or raise the timeout with
   `ipvsadm --set`.
 - Deleting a Service breaks its open connections.
-- After `nft flush ruleset`, host processes that listen on 0.0.0.0 are reachable on Service IPs until the proxy restores
-  its rules. This is because the kernel treats every IP in the Service range as a local address.
-- Each port on an external IP adds a routing rule, and the kernel evaluates these rules sequentially. For hundreds of
-  such ports, use nftables mode.
-- IPVS has no change notifications, so the proxy reads the entire IPVS table once per `--sync-period`.
+- The kernel treats every IP in the Service range as a local address. After `nft flush ruleset`, host processes that
+  listen on 0.0.0.0 are therefore reachable on Service IPs until the proxy restores its firewall rules.
+- Each Service port on an external IP or a load balancer IP adds a routing rule (`ip rule`), and the kernel evaluates
+  these rules sequentially. For hundreds of such ports, use nftables mode.
+- IPVS has no change notifications, so the proxy reads the entire IPVS table periodically
+  (`keelson proxy --sync-period`).
 
 ### nftables mode
 
-- A node supports 190,000 combinations of Service address, protocol and port. Its nftables map `endpoints` holds up to
-  750,000 entries. Above either limit, the kernel keeps the previous table, and the proxy reports the kernel error "Too
-  many open files in system".
-- Endpoints are selected at random. `--ipvs-scheduler` has no effect.
-- The kernel checks a connection's first packet against a list of rules that grows with your Services. Services with the
-  same number of endpoints share one rule. Each source range adds one rule, and each distinct session affinity timeout
-  adds three.
+- Each node supports up to 190,000 combinations of Service address, protocol and port. Its nftables map `endpoints`
+  holds up to 750,000 entries. Above either limit, the kernel keeps the previous table, and the proxy reports the kernel
+  error "Too many open files in system".
+- Endpoints are selected at random. `keelson up --ipvs-scheduler` has no effect in this mode.
+- The kernel checks a connection's first packet against a list of nftables rules. Services with the same number of
+  endpoints share one rule in this list. Each distinct CIDR in `loadBalancerSourceRanges` adds one rule, and each
+  distinct session affinity timeout adds three.
 - When one endpoint changes, the proxy might rewrite all of the Service's entries in the nftables map `endpoints`.
 - Session affinity is tracked separately for each address and port of a Service, for up to 262,144 clients per node.
   Additional clients are served without affinity. If a Service uses affinity and several of its endpoints have the same
   IP, only the endpoint with the lowest port gets traffic.
-- If the proxy runs in a user namespace, recent kernels reject its session affinity rules.
+- If the proxy runs in a user namespace, recent Linux kernels reject the nftables rules for session affinity.
 - The kernel rate-limits ICMP (`net.ipv4.icmp_ratelimit`), so not every rejected datagram produces an ICMP error. A
   process on the node itself gets "Operation not permitted" when its datagram is rejected.
-- The proxy cannot override another table's drop rules. For host firewalls, see `keelson help firewalls`.
+- If a rule in another program's nftables table drops Service traffic, the proxy cannot override that rule. For host
+  firewalls, see `keelson help firewalls`.
 
 """#),
   ManualPage(topic: "dns", aliases: [], chapter: "Networking", title: "DNS for Services and pods", text: #"""
@@ -4463,13 +4492,13 @@ traffic is then dropped unless some policy allows it. Rules support `podSelector
   same addresses and ports is not checked against policies.
 - A node can always connect to its own pods, so probes work. A pod can always connect to itself, and IPv6 neighbor
   discovery is always allowed.
-- For connections through a Service, rules match the endpoint's IP and port. Specify the `targetPort` in the policy, not
-  the Service port.
-- If a node forwards traffic from a node port or external IP to a pod on another node, rules match the forwarding node's
-  IP, not the client's. With `externalTrafficPolicy: Local`, rules always match the client's IP.
+- For connections through a Service, policy rules match the endpoint's IP and port. Specify the `targetPort` in the
+  policy, not the Service port.
+- If a node forwards traffic from a node port or external IP to a pod on another node, policy rules match the forwarding
+  node's IP, not the client's. With `externalTrafficPolicy: Local`, rules always match the client's IP.
 - An `ipBlock` matches any IP in its range, including pod IPs. An IPv4 range never matches IPv6 addresses, and vice
   versa.
-- A pod with `hostNetwork` is never isolated. Rules treat its traffic as the node's traffic.
+- A pod with `hostNetwork` is never isolated. Policies treat the pod's traffic as traffic of its node.
 
 ## Allow DNS
 
@@ -4491,11 +4520,11 @@ To disable enforcement, for example because a CNI plugin enforces policies, pass
 each one gets the warning event `NotEnforced`, which lists the affected nodes. `keelson why netpol/NAME` also shows this
 warning.
 
-Even without `--policy off`, a policy gets the `NotEnforced` event if the cluster has any of the following:
+Even without `--policy off`, a policy gets the `NotEnforced` event in the following cases:
 
-- Nodes that cannot enforce policies because they run pods as host processes (`--runtime process`).
-- Nodes whose node agent is too old to enforce policies.
-- Nodes that cannot enforce policies because they use a bridge without the `br_netfilter` kernel module.
+- A node cannot enforce policies because it runs pods as host processes (`--runtime process`).
+- A node agent is too old to enforce policies.
+- A node cannot enforce policies because it uses a bridge without the `br_netfilter` kernel module.
 
 Policies on a bridge work only if bridged packets pass through netfilter. With the CNI `bridge` plugin, the node agent
 therefore keeps the sysctls `bridge-nf-call-iptables` and `bridge-nf-call-ip6tables` enabled.
@@ -4510,19 +4539,19 @@ Each policy becomes a few nftables chains named `np/NAMESPACE/NAME`, and pod IPs
 first packet of a connection traverses these chains. If no policy selects a node's pods, the node has no nftables table
 for policies.
 
-The tables remain in place while the node agent or the store is unavailable. If another program changes or deletes a
-table, the node agent restores it within 10 s.
+The nftables tables for policies remain in place while the node agent or the store is unavailable. If another program
+changes or deletes a table, the node agent restores it within 10 s.
 
 ## Limits
 
-- Until a new pod's IP appears in its status, policy selectors on other nodes do not match the pod.
+- Other nodes do not match a new pod against policy selectors until the pod's status contains its IP.
 - If the store is unavailable when a node agent starts, the agent cannot load policies. A node that was already
   enforcing policies starts only `hostNetwork` pods until the store responds. A node that was not enforcing policies
   waits 3 s and then starts all pods.
 - If any policy exists, every node can read the labels of all pods.
-- Rules identify pods by the IPs in their status. With CNI plugins, a pod can therefore bypass policies to reach its
-  node through an IPv6 link-local address. If the plugin connects pods to a bridge, the pod can also reach other pods
-  through link-local addresses or broadcast.
+- Policy rules identify a pod by the IPs in the pod's status. With CNI plugins, a pod can therefore bypass policies to
+  reach its node through an IPv6 link-local address. If the plugin connects pods to a bridge, the pod can also reach
+  other pods through link-local addresses or broadcast.
 - With CNI plugins, Keelson does not prevent a pod from spoofing its source IP.
 
 """#),
@@ -4635,19 +4664,20 @@ keelson up --firewall-rules off     # remove the rules, and manage the firewall 
 | Any address, while a join token is valid | TCP port 6444 of control plane hosts | `KEELSON-INPUT` |
 | This host | Pods, cluster IPs, and the cluster's ports on other hosts | `KEELSON-OUTPUT` |
 
-**NodePort and LoadBalancer Services and host ports are reachable through the firewall**, as with kube-proxy. To restrict
-the clients of a LoadBalancer Service, set `loadBalancerSourceRanges`. NetworkPolicies apply to all traffic that these
-rules allow.
+**NodePort and LoadBalancer Services and host ports are reachable through the firewall**, as with kube-proxy. To
+restrict the clients of a LoadBalancer Service, set `loadBalancerSourceRanges`. NetworkPolicies still apply to traffic
+that Keelson's firewall rules allow.
 
-All other ports that the firewall blocks stay closed, both to other machines and to pods. Open these ports yourself if
-you need them, for example with `ufw allow 6443/tcp` or `firewall-cmd --permanent --add-port=6443/tcp`:
+Keelson opens the firewall only for the traffic in the table above. Other blocked ports stay closed, both to other
+machines and to pods. Open the following ports yourself if you need them, for example with `ufw allow 6443/tcp` or
+`firewall-cmd --permanent --add-port=6443/tcp`:
 
-- TCP port 6443, to use kubectl from a machine outside the cluster.
-- TCP ports 80 and 443, to serve Ingresses.
-- The ports of pods that use `hostNetwork`, and the `healthCheckNodePort` of a Service.
+- Open TCP port 6443 to use kubectl from a machine outside the cluster.
+- Open TCP ports 80 and 443 to serve Ingresses.
+- To reach a pod that uses `hostNetwork`, or the `healthCheckNodePort` of a Service, open the corresponding port.
 
-A host is allowed as soon as it joins, until it is removed. To close port 6444 before the join tokens expire, delete
-them with `keelson token delete`.
+Keelson's rules allow traffic from a host while that host belongs to the cluster. TCP port 6444 is open to any address
+while a join token is valid. To close it earlier, delete the tokens with `keelson token delete`.
 
 ## How the rules are added
 
@@ -4662,10 +4692,10 @@ iptables-legacy. Until then, new connections can fail. `logs/supervise.log` reco
 
 ## Manage the firewall yourself
 
-With `--firewall-rules off`, Keelson adds no rules. Each host saves this flag, and a host that joins inherits it from the
-control plane host. You must then allow the traffic in the table above. Do the same if your firewall is an nftables
-ruleset of your own, such as `/etc/nftables.conf`, because Keelson does not change such rulesets. These rules are enough
-for a single-host cluster with the default address ranges:
+If you pass `--firewall-rules off` to `keelson up`, `init` or `join`, Keelson adds no rules. Each host saves this flag,
+and a host that joins inherits it from the control plane host. You must then allow the traffic in the table above. Do
+the same if your firewall is an nftables ruleset of your own, such as `/etc/nftables.conf`, because Keelson does not
+change such rulesets. The following nftables rules are enough for a single-host cluster with the default address ranges:
 
 ```text
 # in the forward chain
@@ -4684,19 +4714,20 @@ iifname "keelson0" ip saddr 10.243.0.0/24 accept
 Before `keelson up`, `keelson init` and `keelson join` report success, they create two temporary network namespaces that
 are connected like pods. These test pods need no image. Each one connects to the other, to the cluster DNS server, and
 to the Service `kubernetes`. If a connection fails for 20 seconds, the command fails and names the connection. The
-cluster keeps running, so fix the cause and run `keelson up`.
+cluster keeps running. Fix the cause, and then run `keelson up` to repeat the check.
 
 ## Limits
 
 - firewalld 2.2 and later can prevent other programs from changing its table. Keelson then prints a warning. Set
   `NftablesTableOwner=no` in `/etc/firewalld/firewalld.conf`, and restart firewalld.
-- A Service whose endpoint is a port of the host makes that port reachable through the Service, even if the firewall
-  blocks the port.
-- If the firewall blocks outgoing connections, allow TCP port 6444 to the control plane host before `keelson join`.
-- With `--overlay none`, packets from the pods of other hosts are recognized by their source address. For IPv6, the whole
-  subnet of the hosts can reach pods.
-- The pod network check does not test connections to the pods of other hosts, and is skipped with CNI plugins. Use
-  `keelson net check` for those.
+- If a Service's endpoint is a port on the host itself, clients can reach that port through the Service, even if the
+  firewall blocks the port.
+- Before you run `keelson join` on a host, its firewall must allow outgoing connections to TCP port 6444 of the control
+  plane host.
+- In a cluster with `--overlay none`, Keelson's rules use the source address to allow traffic from pods on other hosts.
+  For IPv6, the rules also allow any address in the hosts' subnet to reach pods.
+- The pod network check of `keelson up`, `init` and `join` does not test connections to pods on other hosts. It is
+  skipped if you use CNI plugins. In both cases, test connections with `keelson net check`.
 - Components that you start manually (`keelson help manual-setup`) add no firewall rules.
 
 """#),
@@ -4727,8 +4758,9 @@ passed. The exit code is 0 only for `OPEN`.
 | `--protocol` | TCP (default), UDP or SCTP |
 | `--family` | IPv4 or IPv6. Default, in order of precedence: the family of an IP argument, the Service's primary family, IPv4 |
 
-If the source is outside the cluster, the destination `svc/NAME` means the Service's external IP. If the Service has no
-external IP, the command checks its node port on the first node in `kubectl get nodes`.
+If the `SOURCE` of `keelson net check` is outside the cluster, the destination `svc/NAME` means the Service's external
+IP. If the Service has no external IP, the command checks the Service's node port on the first node in
+`kubectl get nodes`.
 
 ## Stages
 
@@ -4743,15 +4775,15 @@ external IP, the command checks its node port on the first node in `kubectl get 
 | `process` | The listening sockets of the destination pod | The wrong `targetPort`, a server that listens only on 127.0.0.1 |
 | `packets` | A TCP connection to each endpoint, and then to the Service | A firewall blocks the connection |
 
-The node agent (Keelson's kubelet) runs the checks, so container images need no debugging tools. Test connections are
-closed without sending data.
+The node agent (Keelson's kubelet) runs the checks for `keelson net check`, so container images need no debugging tools.
+Test connections are closed without sending data.
 
 ## Limits
 
-- Run `keelson net check` on a control plane host. The command reads the store (Keelson's equivalent of etcd) and
-  queries node agents with the API server's client certificate. On other hosts, pass `--endpoints`, `--cacert`, `--cert`
-  and `--key` for the store. For the node agents, pass `--kubelet-certificate-authority`, `--kubelet-client-certificate`
-  and `--kubelet-client-key`.
+- Run `keelson net check` on a control plane host. The command reads the store (Keelson's equivalent of etcd). It also
+  queries node agents, using the API server's client certificate. On a host outside the control plane, pass
+  `--endpoints`, `--cacert`, `--cert` and `--key` for the store. For the node agents, also pass
+  `--kubelet-certificate-authority`, `--kubelet-client-certificate` and `--kubelet-client-key`.
 - `keelson net check` sends no test packets for UDP, SCTP or clients outside the cluster. In these cases, it cannot
   detect a blocking firewall. It also cannot detect that no node answers ARP or neighbor discovery requests for a load
   balancer IP.
@@ -4789,18 +4821,19 @@ use only the TLS and authentication settings that you pass as flags.
 
 ## What is trusted
 
-- **The store (Keelson's etcd), and all hosts with the role `store` or `control-plane`.** Anyone with root access to one
-  of these hosts controls the cluster.
+- **The store (Keelson's etcd)** is trusted, as is every host with the role `store` or `control-plane`. Anyone with root
+  access to one of these hosts controls the cluster.
 - **The cluster directory** (`/var/lib/keelson` by default). It contains private keys and the store's data, and only its
-  owner can read it. Restrict access to copies as well.
+  owner can read it. Also restrict access to any copy of this directory.
 - **The controller manager and the scheduler.** Unlike in Kubernetes, these two components connect directly to the
   store. RBAC and the audit log do not apply to them. Instead, each can access only the stored data that is granted to
   its client certificate (`keelson help roles`).
-- **The administrator's commands.** `keelson apply`, `get`, `delete`, `why` and `store` also connect directly to the
-  store. Admission control applies to `apply` and `delete`, but not to `keelson store put`.
+- **The administrator's commands.** The `keelson` subcommands `apply`, `get`, `delete`, `why` and `store` connect
+  directly to the store. Admission control applies to `keelson apply` and `keelson delete`, but not to
+  `keelson store put`.
 
-A node can manage only its own pods. Regular users and all pods use the API server, which authenticates each request and
-authorizes it with RBAC.
+A node can modify only the pods that are assigned to it. Regular users and all pods use the API server, which
+authenticates each request and authorizes it with RBAC.
 
 ## Trust domains and certificate authorities
 
@@ -4822,8 +4855,8 @@ certificate's subject.
 ## Ports and firewall rules
 
 A cluster created with `keelson up` listens on loopback and on the local bridge `keelson0`, so pods can reach it but
-other machines cannot. The store uses ports from 12379 upward, and each node agent (Keelson's kubelet) uses port
-10250. A cluster created with `keelson init` listens on each host's address, on these ports:
+other machines cannot. The store uses ports from 12379 upward. Each node agent (Keelson's kubelet) uses port 10250. A
+cluster created with `keelson init` listens on each host's address, on these ports:
 
 | Port | Server | Authentication | Allow from |
 |---|---|---|---|
@@ -4862,8 +4895,8 @@ or their pods. However, by default, control plane hosts are also nodes and run p
 through one of those pods controls the cluster.
 
 Individual certificates cannot be revoked. To invalidate one before it expires, rotate its CA with
-`keelson certs rotate-ca` (`keelson help pki`). By default, a token for `keelson join` expires after 24 hours, or after
-2 hours if it can add store or control plane hosts.
+`keelson certs rotate-ca` (`keelson help pki`). By default, a token for `keelson join` expires after 24 hours. For a
+token that lets store hosts or control plane hosts join, the default is 2 hours.
 
 ## Encryption
 
@@ -4883,7 +4916,8 @@ Report vulnerabilities privately to the maintainers of the Keelson repository.
 ## Limits
 
 - Containers share the node's kernel. There is no sandboxed container runtime.
-- There is no cluster-wide default Pod Security level. Label every new namespace.
+- The cluster has no default level for Pod Security admission. Set the label `pod-security.kubernetes.io/enforce`
+  on every new namespace.
 - The service account signing key and `pki/cluster.key` are not rotated automatically.
 
 ## In this chapter
@@ -5288,9 +5322,9 @@ certificate expires, by default at least four months after you make the copy. Be
 `keelson up --merge-kubeconfig`.
 
 To change the validity periods, pass `--certificate-validity` (default 8760h) and `--ca-validity` (default 87600h) to
-`keelson up`. The cluster saves both values. The CA validity must be at least four times the certificate validity. If
-you shorten the certificate validity, the certificates are replaced immediately. An existing CA keeps its validity
-period until it is rotated.
+`keelson up`. Later runs of `keelson up` reuse both values. The CA validity must be at least four times the certificate
+validity. If you shorten the certificate validity, the certificates are replaced immediately. An existing CA keeps its
+validity period until it is rotated.
 
 ## Rotate a CA
 
@@ -5302,12 +5336,13 @@ Keelson rotates each CA automatically in three steps, while the cluster keeps ru
 | 2 | One certificate validity period later | The new CA starts signing. The old CA's certificates are reissued with new keys. |
 | 3 | When the old CA expires | The old CA stops being trusted. |
 
-A kubeconfig copied before step 1 does not trust the new CA, but its client certificate expires before step 2 anyway.
-The controller managers publish `api-ca` and `agent-ca` and sign CertificateSigningRequests with them. Each rotation
-step for these two CAs therefore restarts the controller managers.
+A kubeconfig copied before the new CA is created does not trust that CA. In an automatic rotation, the copy's client
+certificate expires before the new CA starts signing. The controller managers publish `api-ca` and `agent-ca` in the
+ConfigMap `kube-root-ca.crt`, and sign CertificateSigningRequests with these CAs. Each rotation step for these two CAs
+therefore restarts the controller managers.
 
-If a private key may be compromised, run the steps immediately. Each run of `keelson certs rotate-ca` performs one step
-for the named CAs (by default, all CAs):
+If a private key may be compromised, run all three rotation steps immediately. Each run of `keelson certs rotate-ca`
+performs one step for the named CAs (by default, all CAs):
 
 ```sh
 keelson certs rotate-ca api-ca      # step 1; then copy the kubeconfig, and restart pods that read ca.crt only once
@@ -5320,22 +5355,22 @@ keelson certs rotate-ca api-ca      # step 3; all certificates signed by the old
 Control plane hosts have the CA keys and sign their own certificates. Every other host generates a key and requests its
 certificates from a control plane host, authenticating with a certificate from `node-ca`.
 
-A host can renew its certificates even after they have expired. A cluster therefore recovers automatically if its
-certificates expire while it is powered off. Renewal is refused if the host was removed from the cluster, or if its Node
-object was deleted while the host was off. A multi-host cluster cannot recover if it stays powered off until its CAs
-expire.
+Control plane hosts accept an expired host certificate in a renewal request. A cluster therefore recovers automatically
+if its certificates expire while it is powered off. Renewal is refused if the host was removed from the cluster, or if
+its Node object was deleted while the host was off. A multi-host cluster cannot recover if it stays powered off until
+its CAs expire.
 
 The CAs are kept in the store, Keelson's etcd. The CAs' private keys are encrypted with `pki/cluster.key`, which only
-control plane hosts have. When a CA is rotated, all hosts apply each change immediately.
+control plane hosts have. When a CA is rotated, each step of the rotation takes effect on all hosts immediately.
 
 Run `keelson certs rotate-ca` on a control plane host, and only while all hosts are running. If a host was offline
 during two of the three steps of a CA rotation, run `keelson reset --force` on that host. Then join the host again with
-a token from `keelson token create --replace NAME`.
+a token from `keelson token create --replace NAME`, where `NAME` is the host's name.
 
 ## Use a single CA
 
-With `--pki simple`, one CA named `ca` signs all certificates. Each server then authorizes clients by the certificate's
-subject:
+In a cluster created with `keelson up --pki simple` or `keelson init --pki simple`, one CA named `ca` signs all
+certificates. Each server then authorizes clients by the certificate's subject:
 
 | Server | Authorizes clients by |
 |---|---|
@@ -5344,7 +5379,7 @@ subject:
 | API server | RBAC |
 | Node agent | Common name (CN) |
 
-CertificateSigningRequests are not signed in this mode, because anyone allowed to approve them could obtain a store
+With a single CA, CertificateSigningRequests are not signed, because anyone allowed to approve them could obtain a store
 administrator's certificate.
 
 ## Troubleshoot certificates
@@ -5999,8 +6034,8 @@ tail /var/lib/keelson/logs/supervise.log        # recent component restarts
 keelson store snapshot save backup.db           # back up the store
 ```
 
-These commands use the default cluster directory: `/var/lib/keelson` for root, and `~/.keelson` for other users. For a
-cluster in another directory, set `KEELSON_DIR`.
+The default cluster directory is `/var/lib/keelson` for root, and `~/.keelson` for other users. To run `keelson`
+commands on a cluster in another directory, set `KEELSON_DIR`.
 
 ## Check cluster health
 
@@ -6008,8 +6043,8 @@ cluster in another directory, set `KEELSON_DIR`.
 address ranges and the Service proxy mode (IPVS or nftables). If the proxy's state includes `drift repaired`, another
 program changed the proxy's kernel rules, and the proxy restored them.
 
-The exit code is 1 if a component is not running or not ready, or if the store has an active alarm. The output explains
-how to resolve each alarm. In a multi-host cluster, run the command on each host.
+`keelson status` exits with code 1 if a component is not running or not ready, or if the store has an active alarm. The
+output explains how to resolve each alarm. In a multi-host cluster, run the command on each host.
 
 | To check | Run |
 |---|---|
@@ -6038,8 +6073,8 @@ Each component writes its log to `logs/NAME.log` in the cluster directory. A sin
 In a multi-host cluster, the node's log files are named after the host, and the store member's log is `HOST-store.log`.
 The host agent, which synchronizes the host's configuration with the cluster, writes `keeper.log`.
 
-A log larger than 10 MiB is rotated to `NAME.log.1`, which replaces the previous rotated file. For container logs, use
-`kubectl logs`, or see `keelson help logging`.
+When a component's log `NAME.log` exceeds 10 MiB, it is rotated to `NAME.log.1`, which replaces the previous rotated
+file. For container logs, use `kubectl logs`, or see `keelson help logging`.
 
 ## Stop and start the cluster
 
@@ -6093,11 +6128,11 @@ watch the cluster, because the restore resets `resourceVersion` to an earlier va
 `keelson down --purge` stops a single-host cluster and deletes the cluster directory. To remove a host from a multi-host
 cluster, use `keelson reset` instead (`keelson help hosts`).
 
-- If the directory is a mount point or a symbolic link, it is emptied instead of deleted.
-- If the directory was not empty before the first `keelson up`, `--purge` deletes only Keelson's own files (see "Cluster
-  directory layout").
-- File systems that are mounted inside the directory are unmounted, and their files are kept. The files of `hostPath`
-  volumes are also kept.
+- If the cluster directory is a mount point or a symbolic link, `keelson down --purge` only empties it.
+- If the cluster directory was not empty before the first `keelson up`, `keelson down --purge` deletes only Keelson's
+  own files (see "Cluster directory layout").
+- `keelson down --purge` unmounts file systems that are mounted inside the cluster directory, and keeps their files. It
+  also keeps the files of `hostPath` volumes.
 
 **Never delete the cluster directory with `rm -r` before you run `keelson down`.** Volumes might still be mounted inside
 the directory, and `rm -r` would delete their files too.
@@ -6147,8 +6182,8 @@ the directory, and `rm -r` would delete their files too.
   ManualPage(topic: "production", aliases: ["production-checklist"], chapter: "Operations", title: "Production checklist", text: #"""
 # Production checklist
 
-Work through this list before you run production workloads. Each item describes the required state, which you may need
-to configure. Also read `keelson help differences` for the Kubernetes and etcd features that Keelson does not support.
+Work through this list before you run production workloads. Check that each item is true for your cluster. Also read
+`keelson help differences` for the Kubernetes and etcd features that Keelson does not support.
 
 First, run the following commands on a control plane host. `keelson status` and `keelson certs` exit with code 1 if they
 find a problem.
@@ -6166,8 +6201,8 @@ kubectl get nodes
   (`keelson help hosts`).
 - Three or five hosts have the `store` role, and at least two have the `control-plane` role. Check with `keelson hosts`.
 - The round-trip time between store hosts is below 50 ms.
-- Clients reach the API through a virtual IP (`--api-address`), or through a load balancer whose address you pass to
-  `--tls-san`.
+- Clients reach the API through a virtual IP (`keelson init --api-address`), or through a load balancer whose address
+  you pass to `keelson init --tls-san`.
 - Every host starts Keelson at boot. Check with `systemctl is-enabled keelson`.
 - The clocks of all hosts are synchronized, for example by `systemd-timesyncd`.
 - You have powered off one control plane host and confirmed that kubectl still works.
@@ -6177,7 +6212,7 @@ kubectl get nodes
 - `keelson store snapshot save FILE` runs on a schedule, and the files are copied off the host (`keelson help backups`).
 - Snapshots are stored securely. They contain Secrets and are not encrypted.
 - You have a secure copy of `pki` and `cluster.json` from the cluster directory. Snapshots contain neither.
-- You back up PersistentVolumes and add-on data separately. Each volume is stored on only one host, and a snapshot
+- You back up PersistentVolumes and add-on data separately. Each volume is stored on only one host, and a store snapshot
   includes neither volumes nor add-on data.
 - You have tested a restore.
 
@@ -6192,8 +6227,8 @@ kubectl get nodes
 - Every application namespace enforces the `baseline` or `restricted` Pod Security Standard. There is no cluster-wide
   default. Check with `kubectl get namespaces -L pod-security.kubernetes.io/enforce`.
 - Pods that run directly on the host, without a container, are forbidden unless you need them. To forbid them, run
-  `keelson up --agent-flag host-processes=off` on each node. Repeat your earlier `--agent-flag` values in that command,
-  or they are removed (`keelson help pod-security`).
+  `keelson up --agent-flag host-processes=off` on each node. That command replaces all saved agent flags, so also pass
+  every `--agent-flag` that you set before (`keelson help pod-security`).
 - NetworkPolicies restrict traffic between applications (`keelson help network-policies`).
 - Unused join tokens are revoked. List them with `keelson token list`, and revoke them with `keelson token delete ID`.
 
@@ -6505,9 +6540,9 @@ keelson store endpoint status --cluster -w table   # shows the members that resp
 | Most store hosts are permanently lost | On a surviving store host, run `keelson down` and `keelson up --force-new-cluster` |
 | All members are lost | Restore a backup: `keelson help backups` |
 
-Use `--force-new-cluster` only as a last resort. This flag discards writes that were stored only on the lost members.
-Never start those members again. Afterward, remove the lost hosts with `keelson hosts remove`. More information:
-`keelson help members`, `keelson help hosts`.
+Use `keelson up --force-new-cluster` only as a last resort. It discards writes that were stored only on the members that
+you have permanently lost. Never start those members again. Afterward, remove the lost hosts with
+`keelson hosts remove`. More information: `keelson help members`, `keelson help hosts`.
 
 ## etcdserver: mvcc: database space exceeded
 
@@ -6523,7 +6558,7 @@ keelson store compact REVISION
 keelson store alarm list
 ```
 
-Alternatively, raise the quota on each store host:
+Instead of freeing up space, you can raise the store's space quota on each store host:
 
 ```sh
 keelson up --quota-backend-bytes 4294967296
@@ -6596,7 +6631,7 @@ systemctl enable --now keelson              # on every host, to start Keelson at
   use a load balancer instead: see "API virtual IP and load balancers" below.
 - A `registries.yaml` file on each host, if you use a registry mirror (`keelson help images`). `keelson join` does not
   copy this file.
-- No existing cluster on the hosts. `keelson down --purge` deletes a single-host cluster and its data.
+- No existing cluster on the hosts. To delete an existing single-host cluster and its data, run `keelson down --purge`.
 
 ## Step 1: Create the cluster
 
@@ -6614,8 +6649,8 @@ hosts.
 
 ## Step 2: Join the other two hosts
 
-On the second host and then on the third, run the `--roles all` command that `keelson init` printed. Its token is valid
-for two hours.
+On the second host and then on the third, run the `--roles all` command that `keelson init` printed. The token in that
+command is valid for two hours.
 
 ```sh
 keelson join 10.0.0.1 TOKEN --roles all
@@ -6667,11 +6702,11 @@ that host, and check that `kubectl get nodes` still works on another host. Then 
 | `node` | Pods, with a node agent, a proxy and a DNS server | Any |
 
 With `--overlay none`, a control plane host without the `node` role also gets a route to the pods of each node, so that
-its API server can respond to them. `ip route show proto 106` lists these routes.
+the host's API server can respond to those pods. `ip route show proto 106` lists these routes.
 
-Every host also runs the host agent (`keeper`). The host agent renews the host's certificates and watches for changes to
-the cluster's hosts and certificate authorities (CAs). When a store or control plane host is added or removed, the host
-agent restarts the local components with the new server addresses. Pods keep running.
+Regardless of its roles, every host runs the host agent (`keeper`). The host agent renews the host's certificates and
+watches for changes to the cluster's hosts and certificate authorities (CAs). When a store or control plane host is
+added or removed, the host agent restarts the local components with the new server addresses. Pods keep running.
 
 `keelson status`, `up`, `down`, `certs` and `upgrade` apply only to the local host. `keelson hosts` lists all hosts.
 
@@ -6709,14 +6744,14 @@ token allows. By default, a token for the `node` role expires after 24 hours. A 
 role gives full access to the cluster, and expires after 2 hours. To keep a token out of the process list, pass `-`
 instead of the token: `keelson join` then reads it from standard input.
 
-A host cannot join with the name of an existing host or Node. To replace a host, create a token with `--replace NAME`.
-Such a token works only once, and only for a host named `NAME`. The new host takes over the existing Node, with its
-labels, taints and pods.
+A host cannot join with the name of an existing host or Node. To replace a host, run
+`keelson token create --replace NAME`. The resulting token works only once, and only for a host named `NAME`. The new
+host takes over the existing Node, with its labels, taints and pods.
 
 ## API virtual IP and load balancers
 
-`--api-address` sets a virtual IP for the Kubernetes API. It must be an unused address in the subnet of the control
-plane hosts. The generated kubeconfig and the `kubernetes` Service use this address.
+`keelson init --api-address` sets a virtual IP for the Kubernetes API. It must be an unused address in the subnet of the
+control plane hosts. The generated kubeconfig and the `kubernetes` Service use this address.
 
 One control plane host holds the virtual IP at a time. If that host fails, another one takes over the address within two
 seconds. A host also releases the address if its API server or the store does not respond for several seconds.
@@ -6727,8 +6762,8 @@ cluster, use `keelson up --tls-san` on each control plane host. Then set the loa
 of the kubeconfig.
 
 Without a virtual IP, the kubeconfig on each control plane host points to that host's own API server. To use another
-host's API server, select the context `keelson-NAME`, where `NAME` is that host's name. Without a virtual IP, some API
-requests from pods also fail while a control plane host is down, until you restore or remove it.
+host's API server, select the context `keelson-NAME`, where `NAME` is that host's name. If a control plane host fails in
+a cluster without a virtual IP, some API requests from pods fail until you restore or remove that host.
 
 Nodes need no virtual IP or load balancer, because they have the addresses of all store members and API servers.
 
@@ -6769,8 +6804,8 @@ If a majority of the store members is permanently lost (loss of quorum):
 
 ## Firewall ports
 
-Keelson opens these ports to the cluster's hosts in iptables, ufw and firewalld (`keelson help firewalls`). Open them
-yourself in any other firewall between the hosts, such as a cloud security group.
+In iptables, ufw and firewalld, Keelson opens the following ports to traffic from the cluster's hosts
+(`keelson help firewalls`). Open them yourself in any other firewall between the hosts, such as a cloud security group.
 
 | Port | Host role | Used for |
 |---|---|---|
@@ -6785,7 +6820,8 @@ yourself in any other firewall between the hosts, such as a cloud security group
 
 ## Limits
 
-- Hosts communicate over IPv4. Each host uses a /24 subnet of `--cluster-cidr`, so the default range allows 256 hosts.
+- Hosts communicate over IPv4. Each host uses a /24 subnet of `--cluster-cidr`, so the default `--cluster-cidr` (a /16)
+  allows 256 hosts.
 - You cannot change the settings of `keelson init` for all hosts at once. To change `--agent-flag`, `--apiserver-flag`,
   `--quota-backend-bytes` or `--proxy-mode`, run `keelson up` with that flag on each host. Also edit `registries.yaml`
   and `scheduler.yaml` on each host separately.
@@ -6932,16 +6968,16 @@ update of OpenSSL, for example.
 
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
-commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows the
-version of every node after its Kubernetes version, as in `v1.33.0+keelson-0.1.5`.
+commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
+node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.5`.
 
 ## Version skew policy
 
 - A worker node can be up to two minor versions older than the control plane, but never newer.
 - Hosts with the `store` or `control-plane` role can differ by at most one minor version.
 
-`keelson join` and `keelson upgrade` reject a version that violates this policy. On control plane hosts,
-`keelson upgrade` does not enforce the policy, so check the versions yourself.
+`keelson join` enforces the version skew policy on every host. `keelson upgrade` enforces it only on hosts without the
+`control-plane` role, so check the versions yourself before you upgrade a control plane host.
 
 ## Roll back
 
@@ -6952,16 +6988,17 @@ keelson upgrade rollback
 `keelson upgrade apply` saves the old binary and the components' command lines under `previous` in the cluster
 directory. `keelson upgrade rollback` restarts the components with the saved binary and command lines. The cluster
 supervisor (the process that starts the other components) is not restarted. The new binary is still installed, so
-reinstall the old version afterward. Otherwise, the next `keelson up` undoes the rollback: each component runs the new
-binary from its next start.
+reinstall the old version afterward. Otherwise, the next `keelson up` undoes the rollback: each component then returns
+to the new version when it restarts.
 
 The store's data format cannot be downgraded, so etcd's `downgrade` commands always fail.
 `keelson version --store-format` prints the newest format that a binary supports. If the old binary cannot read the
 store's format, `keelson upgrade rollback` leaves the store members on the new version and prints a message. To roll
 back the members too, restore a backup from before the upgrade (`keelson help backups`).
 
-The store switches to data format 4 only after you add a user or role through the etcd authentication API
-(`keelson help users`). Until then, the members can be rolled back to a binary that supports format 3.
+The store keeps version 3 of its data format until you add a user or role through the etcd authentication API
+(`keelson help users`). The store then switches to format 4, and you can no longer roll back its members to a binary
+that supports only format 3.
 
 ## Upgrade from 0.1.0
 
@@ -6985,25 +7022,26 @@ If you run Compose projects, also read "Upgrade from an earlier release" in `kee
 Two different Keelson releases have the version number 0.1.0. The following notes apply only to the first one, which has
 no `keelson upgrade` command:
 
-- When an API server of the first 0.1.0 release stops, it closes connections on which the client has not yet sent a
-  request. kubectl retries automatically.
-- Store members of the first 0.1.0 release stop without completing requests. `keelson upgrade apply` therefore connects
-  the API servers to the other members before it stops a member. A write can still fail if it is sent directly to the
-  stopping member, or if the store has only one member. A failed write might still have been stored, so read the key or
-  object before you retry.
+- When an API server of the first 0.1.0 release stops, it closes connections that have not yet carried a request.
+  kubectl automatically retries on a new connection.
+- Store members of the first 0.1.0 release stop without completing requests. To avoid failed requests,
+  `keelson upgrade apply` reconnects the API servers to the remaining members before it stops a member. A write can
+  still fail if it is sent directly to the stopping member, or if the store has only one member. A failed write might
+  still have been stored, so read the key or object before you retry.
 - In a cluster created by the first 0.1.0 release, the store has no separate port for requests from nodes. To add the
-  port, run `keelson down` and then `keelson up`. Node certificates issued before you added the port can still access
-  the store's regular client port until they expire or you rotate `client-ca` (`keelson help pki`).
+  port, run `keelson down` and then `keelson up`. Existing node certificates keep their access to the store's regular
+  client port. This access ends when the certificates expire or you rotate `client-ca` (`keelson help pki`).
 - A cluster created by the first 0.1.0 release continues to run pods directly on the host, without containers. To enable
   containers and the cluster network, run `keelson up --runtime containers`. This command renews the server certificates
-  and restarts the control plane. Existing nodes keep using the host's network namespace. They all use the first node's
-  IP address, Service proxy and DNS server. Running pods keep their DNS settings.
+  and restarts the control plane. Nodes that existed before this command stay in the host's network namespace. These
+  nodes share one IP address, one Service proxy and one DNS server. Running pods keep their DNS settings.
 
 ## Limits
 
-- During an upgrade, a new API server or DNS server takes over the old server's listening socket. This requires `ptrace`
-  permission for the old process, which root has. If the permission is missing, the old server stops first, so connections are
-  refused briefly. The same interruption occurs if the API server runs as a static pod.
+- During an upgrade, each new API server or cluster DNS process takes over the listening socket of the process that it
+  replaces. The new process needs permission to `ptrace` the old one; root has this permission. If the permission is
+  missing, the old server stops first, so connections are refused briefly. The same interruption occurs if the API
+  server runs as a static pod.
 
 """#),
   ManualPage(topic: "backups", aliases: ["backup", "restore"], chapter: "Operations", title: "Back up and restore", text: #"""
@@ -7294,7 +7332,7 @@ kubectl uncordon n2                     # allows pods to be scheduled on n2 agai
 ## Pod disruption budgets
 
 A PodDisruptionBudget defines how many pods must remain healthy during a drain. A pod is **healthy** if it is Ready and
-is not being deleted. Percentages are rounded up.
+is not being deleted. A percentage in `minAvailable` or `maxUnavailable` is rounded up to a whole number of pods.
 
 | Budget | Pods that must remain healthy |
 |---|---|
@@ -7304,8 +7342,8 @@ is not being deleted. Percentages are rounded up.
 
 The number of **expected** pods is the sum of `spec.replicas` over the Deployments, ReplicaSets, StatefulSets and
 ReplicationControllers that own the selected pods. If a custom resource owns the pods, the number is read from its scale
-subresource. If that subresource or the value at its `specReplicasPath` is missing, the budget allows no disruptions.
-The budget's status condition gives the reason.
+subresource. The budget allows no disruptions if that subresource is missing, or if the custom resource has no value at
+`specReplicasPath`. The budget's status condition gives the reason.
 
 | Pod state | Result of an eviction request |
 |---|---|
@@ -7316,8 +7354,8 @@ The budget's status condition gives the reason.
 
 For each eviction, one store transaction decrements the budget's allowed disruptions, adds the `DisruptionTarget`
 condition to the pod, and deletes the pod. The same transaction verifies that enough other pods are still healthy. The
-budget is therefore enforced even during concurrent drains, or when its status is stale because no controller manager is
-running.
+budget is therefore enforced even during concurrent drains, or when the budget's status is stale because no controller
+manager is running.
 
 ## Graceful node shutdown
 
@@ -7329,20 +7367,20 @@ keelson node shutdown --dir /var/lib/keelson/nodes/n1   # returns when all pods 
 keelson node resume --dir /var/lib/keelson/nodes/n1     # cancels the shutdown
 ```
 
-Pass `keelson node shutdown` the same `--dir` as the node agent. To end the shutdown, run `keelson node resume` or
+Pass `keelson node shutdown` the same `--dir` as the node agent. To cancel the shutdown, run `keelson node resume` or
 `keelson down`, or reboot the host. A shutdown has three steps:
 
 1. The node becomes NotReady and rejects new pods.
 2. Non-critical pods become unready. The node waits up to 5 seconds for all Service proxies to stop routing to these
-   pods. It then runs the pods' `preStop` hooks and sends SIGTERM. The grace period is capped at `--grace-period`
-   (default 20s).
-3. Critical pods (priority class `system-cluster-critical` or `system-node-critical`) are stopped in the same way. Their
-   grace period is capped at `--critical-grace-period` (default 10s).
+   pods. It then runs the pods' `preStop` hooks and sends SIGTERM. `keelson node shutdown --grace-period` (default 20s)
+   caps each pod's grace period.
+3. Critical pods (priority class `system-cluster-critical` or `system-node-critical`) are stopped last, in the same way
+   as other pods. `keelson node shutdown --critical-grace-period` (default 10s) caps their grace period.
 
-Regardless of their exit codes, the pods become `Failed` with the reason `Terminated` and the `DisruptionTarget`
-condition. Controllers replace their pods; pods without a controller are not restarted. If the node agent restarts, it
-continues the shutdown. If the store is unavailable, the pods still stop, but the command fails. Unlike `kubectl drain`,
-a shutdown ignores PodDisruptionBudgets.
+Regardless of exit codes, the pods that a shutdown stops become `Failed` with the reason `Terminated` and the
+`DisruptionTarget` condition. Only pods that have a controller are replaced. If the node agent restarts, it continues
+the shutdown. If the store is unavailable, the pods still stop, but `keelson node shutdown` fails. Unlike
+`kubectl drain`, a shutdown ignores PodDisruptionBudgets.
 
 To run the shutdown automatically, save this unit as `/etc/systemd/system/keelson-node-shutdown.service` and enable it.
 When the host shuts down, systemd stops this unit before the other Keelson units (`keelson help install`).
@@ -7384,21 +7422,21 @@ therefore be almost full before pods are evicted. The node agent has the same ev
 | `--eviction-minimum-reclaim` | `nodefs.available=1Gi` | Continue to evict until this amount is free in addition to the threshold. |
 | `--eviction-pressure-transition-period` | `5m` (default) | How long the node waits before it clears a pressure condition. |
 
-Under disk pressure, the node first removes the logs of terminated pods. It also removes images that no pod has used for
-`--minimum-image-ttl-duration`. Images that you added with `keelson image load` or `keelson image build` are not removed.
+Under disk pressure, the node first removes the logs of terminated pods. It also removes images that no pod has used
+within the node agent's `--minimum-image-ttl-duration`. Images that you added with `keelson image load` or
+`keelson image build` are not removed.
 
 While a resource stays below its threshold, the node evicts pods one at a time. Pods that use more than they request are
 evicted first. Among these, the node chooses the pod with the lowest priority. If priorities are equal, it chooses the
-pod that exceeds its requests the most. Critical pods are not evicted. Node-pressure eviction ignores
-PodDisruptionBudgets.
+pod that exceeds its requests the most. Critical pods are not evicted.
 
 An evicted pod is `Failed` with the reason `Evicted`. The pod's status message, its `DisruptionTarget` condition and an
 event report the threshold, the available amount and each container's usage.
 
 A node under pressure rejects new pods unless they are critical. If only memory is low, the node rejects only BestEffort
-pods that do not tolerate the memory pressure taint. Rejected and evicted pods count as failed. A ReplicaSet counts its
-failed pods that were created in the last 10 minutes. When the count reaches three times `replicas`, the ReplicaSet
-waits before it creates more pods. The delay starts at 1 second and doubles up to 1 minute.
+pods that do not tolerate the memory pressure taint. A ReplicaSet counts its failed pods that were created in the last
+10 minutes, including rejected and evicted pods. When the count reaches three times `replicas`, the ReplicaSet waits
+before it creates more pods. The delay starts at 1 second and doubles up to 1 minute.
 
 ## Labels, taints and the number of pods
 
@@ -7418,13 +7456,14 @@ As with the kubelet, labels and taints are set only when the Node object is crea
 `kubectl label` and `kubectl taint`. A node cannot set labels in the `kubernetes.io` and `k8s.io` domains, such as
 `node-role.kubernetes.io/control-plane`. The exceptions are the prefixes `node.kubernetes.io` and
 `kubelet.kubernetes.io`, and the standard labels for host name, architecture, operating system, region and zone. The
-control plane enforces this rule.
+control plane enforces these label restrictions.
 
 ## Reserved resources
 
 The node agent's `--system-reserved` and `--kube-reserved` flags reserve resources for the host and for Keelson, for
-example `cpu=500m,memory=1Gi,pid=1000`. The sum of both is subtracted from the node's capacity. The remainder is enforced
-on `/keelson`, the parent cgroup of all pods. Nodes on the same host share this cgroup, so give them the same values.
+example `cpu=500m,memory=1Gi,pid=1000`. Both reservations are subtracted from the node's capacity. The remainder
+determines the resource settings of `/keelson`, the parent cgroup of all pods. Nodes on the same host share this cgroup,
+so give these nodes the same reservations.
 
 | Resource | Reserved by default | Effect of the remainder |
 |---|---|---|
@@ -7433,13 +7472,14 @@ on `/keelson`, the parent cgroup of all pods. Nodes on the same host share this 
 | `ephemeral-storage` | Nothing | Sets `allocatable`. |
 | `pid` | Nothing | Limits the processes and threads of all pods together. |
 
-The default for memory applies if neither flag lists `memory`. To reserve nothing, set `--system-reserved` to an empty
-value.
+The default memory reservation applies if neither `--system-reserved` nor `--kube-reserved` lists `memory`. To reserve
+nothing, set `--system-reserved` to an empty value.
 
-`--pod-max-pids` limits the processes and threads of each pod. The default, `50%`, is half of the smaller of
-`kernel.pid_max` and `kernel.threads-max`. The value `-1` removes the limit. A new value applies to a pod when one of its
-containers starts. In a pod that runs as host processes, each container has its own limit. PID limits require the `pids`
-cgroup controller. Without it, the default limit is not applied, and a node agent with an explicit limit does not start.
+The node agent's `--pod-max-pids` flag limits the processes and threads of each pod. The default, `50%`, is half of the
+smaller of `kernel.pid_max` and `kernel.threads-max`. The value `-1` removes the limit. A new value applies to a pod
+when one of its containers starts. In a pod that runs as host processes, each container has its own limit. PID limits
+require the `pids` cgroup controller. Without it, the default limit is not applied, and a node agent with an explicit
+limit does not start.
 
 If the host runs out of memory, the kernel first kills the processes that have the highest OOM score:
 
@@ -7450,28 +7490,28 @@ If the host runs out of memory, the kernel first kills the processes that have t
 | Burstable pods | 3 to 999, depending on their requests; 999 if run without a container |
 | BestEffort pods | 1000 |
 
-Setting a negative `oom_score_adj` requires `CAP_SYS_RESOURCE`.
+Keelson needs `CAP_SYS_RESOURCE` to set a negative `oom_score_adj`.
 
 ## Unexpected reboot
 
 After a reboot without `keelson node shutdown`, the node agent restarts the pods saved in its `--dir` directory,
-according to their `restartPolicy`. If the store does not respond within 10 seconds, the pods start anyway and receive
-their service account tokens later. Pods that use ConfigMaps or Secrets wait for the store, and containers with
-`imagePullPolicy: Always` wait for the registry.
+according to their `restartPolicy`. If the store (Keelson's etcd) does not respond within 10 seconds, the pods start
+anyway and receive their service account tokens later. Pods that use ConfigMaps or Secrets wait for the store, and
+containers with `imagePullPolicy: Always` wait for the registry.
 
 ## Node failure
 
-If a node agent sends no heartbeat for `--node-lease-duration` (default 10s), its node becomes NotReady and gets the
-`node.kubernetes.io/unreachable` taint. The node's pods are removed from their Services 4 to 5 seconds later. The pods
-are deleted when their toleration of that taint expires, by default after 300 seconds. They remain `Terminating` because
-they might still be running. A Deployment then creates replacement pods, but a StatefulSet waits until the old pods are
-removed. A pod without a controller is not replaced.
+If a node agent sends no heartbeat within its `--node-lease-duration` (default 10s), its node becomes NotReady and gets
+the `node.kubernetes.io/unreachable` taint. The node's pods are removed from their Services 4 to 5 seconds later. The
+pods are deleted when their toleration of that taint expires, by default after 300 seconds. They remain `Terminating`
+because they might still be running. A Deployment replaces `Terminating` pods, but a StatefulSet waits until the old
+pods are removed. A pod without a controller is not replaced.
 
 If more than 55% of the nodes are unreachable, the likely cause is a network problem between the nodes and the store.
-Keelson then evicts no pods, and keeps an unreachable node's pods in their Services for 5 minutes. The 5 minutes elapse
-only while at least one node is Ready. When the share of unreachable nodes falls to 55% or less, the nodes that are
-still unreachable have 20 seconds to reconnect. After that, their pods are removed from Services. An outage of the store
-itself does not count as missed heartbeats.
+Keelson then evicts no pods. The pods of an unreachable node stay in their Services for 5 minutes. Time during which no
+node is Ready does not count toward these 5 minutes. When the share of unreachable nodes falls to 55% or less, the nodes
+that are still unreachable have 20 seconds to reconnect. After that, their pods are removed from Services. An outage of
+the store itself does not count as missed heartbeats.
 
 If you are certain that the machine is powered off, mark the node as out of service:
 
@@ -7479,7 +7519,7 @@ If you are certain that the machine is powered off, mark the node as out of serv
 kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
 ```
 
-All pods on the node that do not tolerate the `out-of-service` taint are removed immediately. Before you start the node
+The `out-of-service` taint immediately removes all of the node's pods that do not tolerate it. Before you start the node
 agent again, empty `pods/` in its `--dir` directory. Otherwise the agent might run the old pods until it connects to the
 store. Finally, remove the taint.
 
@@ -7487,14 +7527,15 @@ store. Finally, remove the taint.
 
 - Only the Eviction API and scheduler preemption respect a PodDisruptionBudget. `kubectl delete`, rollouts, taints and
   node-pressure eviction do not.
-- A budget with a percentage or `maxUnavailable` needs an expected number of pods. Keelson cannot compute that number if
-  a pod has no controller, or if its controller has no scale subresource (such as a Job or DaemonSet).
-  `kubectl describe pdb` then shows a warning. A single Job pod, even a completed one, makes the budget block all
-  evictions. For such pods, use an integer `minAvailable`.
+- A PodDisruptionBudget with a percentage or `maxUnavailable` needs the expected number of pods (`status.expectedPods`).
+  Keelson cannot compute that number if a pod has no controller, or if its controller has no scale subresource (such as
+  a Job or DaemonSet). `kubectl describe pdb` then shows a warning. If such a budget selects a Job pod, even a completed
+  one, the budget blocks all evictions. If Keelson cannot compute the number, use an integer `minAvailable`.
 - The transaction that evicts a pod verifies that up to 100 other pods are still healthy. If a PodDisruptionBudget
-  requires more than 100 healthy pods, the rest are checked just before the transaction.
+  requires more than 100 healthy pods, the pods beyond the first 100 are checked just before the transaction.
 - Disk eviction thresholds are not subtracted from `allocatable`.
-- Eviction is based on the host's available memory. It ignores any memory limit on the node agent's own cgroup.
+- Eviction under memory pressure is based on the host's available memory. It ignores any memory limit on the node
+  agent's own cgroup.
 - Files in PersistentVolumeClaims and `hostPath` volumes do not count toward any pod's disk usage.
 - The `imagefs` thresholds do not trigger evictions, because containers write to the node's file system (`nodefs`).
 - Nodes do not have the `node.alpha.kubernetes.io/ttl` annotation, because node agents watch ConfigMaps and Secrets
@@ -7518,13 +7559,14 @@ keelson up --agent-flag container-log-max-size=50Mi --agent-flag container-log-m
 | `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log.YYYYMMDD-HHMMSS` | A rotated file |
 | `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log` | A symbolic link to the current file |
 
-The node keeps the logs of the current and the previous run of each container. It removes them when the pod is deleted,
-and on `keelson down --purge` or `keelson reset`. `kubectl logs` also reads the rotated files. Logs count toward the
-container's `ephemeral-storage` limit. For the logs of deleted pods, see `keelson help gone`.
+The node keeps the logs of the current and the previous run of each container. These logs are removed when the pod is
+deleted, or when you run `keelson down --purge` or `keelson reset`. `kubectl logs` also reads the rotated files. Logs
+count toward the container's `ephemeral-storage` limit. For the logs of deleted pods, see `keelson help gone`.
 
 ## Configure the location and rotation
 
-These are flags of `keelson agent`. With `keelson up`, set them with `--agent-flag NAME=VALUE`.
+The following flags of `keelson agent` configure container logs. With `keelson up`, set them with
+`--agent-flag NAME=VALUE`.
 
 | Flag | Default | Meaning |
 |---|---|---|
@@ -7532,21 +7574,21 @@ These are flags of `keelson agent`. With `keelson up`, set them with `--agent-fl
 | `--container-log-max-files` | `5` | The number of files for each run of a container, including the current file |
 | `--pod-logs-dir` | `/var/log/pods` | The directory for the logs of new pods. With an empty value, logs are stored in the node's data directory and no links are created. |
 
-The default of `--pod-logs-dir` is empty in two cases:
+In two cases, `--pod-logs-dir` is empty by default, so logs are stored in the node's data directory:
 
-- The node uses `--runtime process`.
-- A kubelet has run on the host, as shown by the file `/var/lib/kubelet/cpu_manager_state`. A kubelet deletes all logs
-  in `/var/log/pods` that do not belong to its own pods. If you no longer run the kubelet, set
-  `--pod-logs-dir=/var/log/pods`.
+- The node runs pods as host processes (`--runtime process`).
+- The file `/var/lib/kubelet/cpu_manager_state` exists, which shows that a Kubernetes kubelet has run on the host. A
+  kubelet deletes all logs in `/var/log/pods` that do not belong to its own pods. If you no longer run the kubelet, set
+  `--pod-logs-dir=/var/log/pods` on the node agent.
 
 Several Keelson nodes and clusters can share a host. Each node removes only its own logs, but a collector on that host
 sees the logs of all of them.
 
 ## If the log directory is full or read-only
 
-Containers keep running. A container that starts during this time writes its log to the node's data directory, where
-`kubectl logs` can read it but collectors cannot. The output of containers that are already running is lost until the
-directory is writable again. The node agent logs a warning when the file system becomes full.
+Containers keep running. A container that starts while the log directory is full or read-only stores its log in the
+node's data directory, where `kubectl logs` can read it but collectors cannot. The output of containers that are already
+running is lost until the directory is writable again. The node agent logs a warning when the file system becomes full.
 
 ## DaemonSets that mount /var/lib/kubelet
 
@@ -7560,8 +7602,9 @@ add `var/lib/keelson/.+` to its `--collector.filesystem.mount-points-exclude` pa
 ## Limits
 
 - Rotated files are not compressed.
-- A pod that was started by a release without `--pod-logs-dir` keeps its logs in the node's data directory. To make them
-  available to collectors, recreate the pod, for example with `kubectl rollout restart`.
+- If a pod started before you upgraded from a Keelson release without the `--pod-logs-dir` flag, its logs stay in the
+  node's data directory. To make these logs available to collectors, recreate the pod, for example with
+  `kubectl rollout restart`.
 - The subdirectories of `/var/lib/kubelet` are empty. Nodes do not register CSI drivers or device plugins, and do not
   serve the pod resources API. Backup tools do not find volumes in `/var/lib/kubelet/pods`.
 
@@ -7668,10 +7711,10 @@ web-df47d696b-f7vbz    Completed   0          13m        2Mi           6s     n1
 web-5dc566f68c-52h9d   Error:1     1          13m        2.2Mi         6s     n1     Deployment/web
 ```
 
-The END column shows why the pod terminated, with the exit code of a failed container. GONE is the time since the pod
-was removed. PEAK-CPU and PEAK-MEMORY are the sums of the containers' individual peaks.
+In the output of `keelson gone`, the END column shows why the pod terminated, with the exit code of a failed container.
+GONE is the time since the pod was removed. PEAK-CPU and PEAK-MEMORY are the sums of the containers' individual peaks.
 
-By default, the command lists the 500 most recently deleted pods (up to 5,000 with `--limit`). If you specify a pod
+By default, `keelson gone` lists the 500 most recently deleted pods (up to 5,000 with `--limit`). If you specify a pod
 name, it shows the last 5 pods with that name (up to 20 with `--limit`). If it finds no deleted pod with that name, the
 command exits with code 1. As in Kubernetes, `kubectl logs` returns `NotFound` for a deleted pod.
 
@@ -7693,7 +7736,7 @@ preserved.
 
 To read the history of a pod, a user needs the `get` permission on `pods/log` for that namespace and pod name. If a
 namespace was deleted and created again, a RoleBinding in the new namespace does not give access to the old namespace's
-pods. To read the history of pods from a deleted namespace, a user needs a ClusterRoleBinding.
+pods. Only a ClusterRoleBinding gives access to the history of a deleted namespace.
 
 The history is also available from the API server:
 
@@ -7704,28 +7747,28 @@ kubectl get --raw /apis/history.keelson.dev/v1/namespaces/shop/gonepods/db-0    
 
 ## Storage and retention
 
-The history of each pod is one file under `gone/pods` in the node directory (`nodes/NODE` in the cluster directory). The
-history is not written to the store. To erase the history of a pod early, for example because the pod logged a password,
-delete the file whose name ends with the pod's UID.
+The history of each pod is one file under `nodes/NODE/gone/pods` in the cluster directory. The history is not written to
+the store. To erase the history of a pod early, for example because the pod logged a password, delete the file whose
+name ends with the pod's UID.
 
 Recording the history does not delay pod deletion.
 
 Each node stores at most 256 MiB of history, for at most 16,384 pods. When the node reaches either limit, it deletes the
-oldest history files of the namespace that uses the most space.
+oldest history files of the namespace whose history uses the most disk space.
 
 ## Limits
 
 - Events from the scheduler and controllers are shown only until they expire from the store, after one hour. For a pod
   that was never scheduled, these events are the only history.
-- `keelson gone cronjob/NAME` finds only the pods of Jobs whose names the CronJob generated. For a Job that was created
-  with `kubectl create job --from`, use `job/NAME`.
+- `keelson gone cronjob/NAME` finds only the pods of scheduled Jobs, which it recognizes by their generated names. For a
+  Job that was created with `kubectl create job --from`, use `job/NAME`.
 - The API server reads the history from up to 32 ready nodes in parallel. If a node does not respond within 5 s, the
   output names that node and omits its pods.
 - If the node agent is killed, up to 10 s of events and usage samples are lost. If the disk is full or the power fails,
   the history of the most recently deleted pods can be lost.
 - For static pods, the history records neither the owning workload nor the namespace UID. Reading their history
-  therefore requires a ClusterRoleBinding. The same applies to pods that started before you upgraded to a release that
-  has `keelson gone`.
+  therefore requires a ClusterRoleBinding. Both limitations also apply to pods that started before you upgraded from a
+  release without `keelson gone`.
 - Without cgroups, or with cgroup v2 before Linux 5.19, peak memory is estimated from samples taken every 10 s.
 
 """#),
@@ -7763,24 +7806,25 @@ n1, n2 share one host: each node reports the host's full capacity, but usage is 
 | FREE | TOTAL minus REQUESTED, calculated for each node and then summed. |
 | PHYSICAL | The total with each host counted once. Shown only if several nodes share a host. The USED percentage is relative to this value. |
 
-In `keelson top nodes`, a column with the name of a resource, such as memory, shows the node's allocatable amount. In
-`keelson top pods`, that column shows the pod's usage, and the next two columns show the pod's request and limit.
+In `keelson top nodes`, the columns CPU, MEMORY, PODS and STORAGE show the node's allocatable resources. In
+`keelson top pods`, CPU, MEMORY and STORAGE show the pod's usage, and REQ and LIMIT show its requests and limits.
 
-`--sort-by=memory` sorts by usage, in descending order. To sort by another column, use `memory.total`, `memory.requested`,
-`memory.free` or `memory.limit`. The other resources accept the same suffixes.
+`keelson top nodes` and `keelson top pods` accept `--sort-by=memory`, which sorts by memory usage in descending order.
+The flag also accepts `memory.requested`, `memory.total` (nodes), `memory.free` (nodes) and `memory.limit` (pods). You
+can replace `memory` with `cpu`, `storage` or, for nodes, `pods`.
 
 ## How usage is measured
 
-For how CPU and memory usage is measured, see `keelson help autoscaling`. Storage usage is measured on the filesystem
+`keelson help autoscaling` explains how Keelson measures CPU and memory usage. Storage usage is measured on the filesystem
 that contains the node directory (`nodes/NODE` in the cluster directory). The storage usage of a pod consists of its
 logs, its emptyDir volumes and the files that its containers write. The storage usage of a node is the filesystem's
 capacity minus its available space.
 
 ## Required permissions
 
-`keelson top` connects to the API server that `--kubeconfig` or `--dir` selects. `top pool` and `top nodes` require
-permission to list nodes and all pods. Showing CPU and memory usage requires access to `metrics.k8s.io`, and showing
-storage usage requires access to `nodes/proxy`.
+`keelson top` connects to the API server. To select a cluster, pass a kubeconfig file (`--kubeconfig`) or a cluster
+directory (`--dir`). `top pool` and `top nodes` require permission to list nodes and all pods. Showing CPU and memory
+usage requires access to `metrics.k8s.io`, and showing storage usage requires access to `nodes/proxy`.
 
 For the metrics endpoints of the nodes, see `keelson help kubelet-api`.
 
@@ -7790,7 +7834,7 @@ For the metrics endpoints of the nodes, see `keelson help kubelet-api`.
 - FREE in `top pool` is a sum over all nodes. A pod that requests less than FREE still might not fit on any one node.
 - `top pods` shows totals per pod. For the usage of each container, use `kubectl top pods --containers`.
 - PersistentVolumeClaims and extended resources are not shown. If two nodes on one host use separate disks of the same
-  size, `top pool` counts them as one disk.
+  size, `keelson top pool` counts only one of the disks in USED and PHYSICAL.
 - If a node needs more than 5 s to measure the disk usage of its pods, the node's storage usage is not shown.
 
 """#),
@@ -7798,7 +7842,8 @@ For the metrics endpoints of the nodes, see `keelson help kubelet-api`.
 # The kubelet API
 
 Each node agent (Keelson's kubelet) serves the kubelet API on HTTPS port 10250. Prometheus, metrics-server and log
-collectors use it with a service account token. This example reads the container metrics of the node `n1`:
+collectors authenticate to this API with a service account token. This example reads the container metrics of the node
+`n1`:
 
 ```sh
 kubectl create serviceaccount scraper
@@ -7809,8 +7854,9 @@ IP=$(kubectl get node n1 -o jsonpath='{.status.addresses[?(@.type=="InternalIP")
 curl --cacert ca.crt -H "Authorization: Bearer $(kubectl create token scraper)" https://$IP:10250/metrics/cadvisor
 ```
 
-If several nodes share an address, or if the port is in use under `keelson up`, a node agent uses a free port instead.
-The Node's `status.daemonEndpoints.kubeletEndpoint.Port` always has the actual port.
+In a single-host cluster, a node agent selects a free port if port 10250 is in use. If several nodes share an IP
+address, only the first node uses port 10250. The Node's `status.daemonEndpoints.kubeletEndpoint.Port` always has the
+actual port.
 
 ## Endpoints
 
@@ -7829,10 +7875,12 @@ The Node's `status.daemonEndpoints.kubeletEndpoint.Port` always has the actual p
 | `/containerLogs/NAMESPACE/POD/CONTAINER` | A container's log | `proxy` |
 | `/exec/...`, `/attach/...`, `/portForward/...` | Streams to a pod | `proxy`, with the verb `create` |
 
-All other rows require the verb `get`. Unlike in Kubernetes, `get` on `nodes/proxy` never allows running commands. It does
-allow reading the specs and logs of all pods on the node, so grant monitoring tools `nodes/metrics` instead.
+All paths except `/exec`, `/attach` and `/portForward` require the RBAC verb `get`. Unlike in Kubernetes, `get` on
+`nodes/proxy` never allows running commands. However, this permission exposes the specs and logs of all pods on the
+node. Grant monitoring tools `nodes/metrics` instead of `nodes/proxy`.
 
-The API server forwards every path in the table except the last two rows. This requires `get` on `nodes/proxy`:
+You can also reach the kubelet API through the API server, except for `/containerLogs`, `/exec`, `/attach` and
+`/portForward`. Requests through the API server require `get` on `nodes/proxy`:
 
 ```sh
 kubectl get --raw /api/v1/nodes/n1/proxy/stats/summary
@@ -7840,9 +7888,9 @@ kubectl get --raw /api/v1/nodes/n1/proxy/stats/summary
 
 ## Authentication and authorization
 
-The node agent sends a bearer token to an API server in a TokenReview, and checks the user's permission with a
-SubjectAccessReview. A client certificate must be signed by `agent-ca`. Only the API servers' certificate needs no
-SubjectAccessReview.
+The node agent verifies a client's bearer token with a TokenReview, and checks the user's permission with a
+SubjectAccessReview. A client certificate must be signed by `agent-ca`. The agent skips the SubjectAccessReview only for
+requests that present an API server's client certificate.
 
 | Status | Cause |
 |---|---|
@@ -7851,8 +7899,8 @@ SubjectAccessReview.
 | 429 | Too many requests are waiting for an API server |
 | 503 | No API server responded, and the result is not cached |
 
-The node agent caches up to 1024 results, so a revoked token or permission still works for a short time. To change
-these times, use `keelson up --agent-flag NAME=VALUE`:
+The node agent caches up to 1024 authentication and authorization results, so a revoked token or permission still works
+for a short time. To change how long results are cached, use `keelson up --agent-flag NAME=VALUE`:
 
 | Flag | Default | Cached result |
 |---|---|---|
@@ -7864,7 +7912,8 @@ these times, use `keelson up --agent-flag NAME=VALUE`:
 
 A node agent's certificate is signed by `agent-ca`, and is valid for the node's name and its IPv4 InternalIP. The
 `ca.crt` file that pods receive with their token contains both `api-ca` and `agent-ca`, so clients do not need to skip
-verification. No node gets a certificate for a name or an address of the `kubernetes` Service.
+verification. A node's certificate never includes a name or an address of the `kubernetes` Service, so the certificate
+cannot be used to impersonate that Service.
 
 ## Limits
 
@@ -8256,7 +8305,7 @@ yourself. This page sets up a single-host cluster with openssl and a shell, and 
 pods.
 
 Run the commands in the next four sections as root in an empty directory, with `ADDRESS` set to the host's IP address.
-This setup does not renew certificates or restart processes. To have systemd restart them, see
+This setup does not renew certificates or restart processes. To have systemd restart the processes, see
 `keelson help install`.
 
 ## Create the TLS certificates
@@ -8321,8 +8370,8 @@ keelson controller-manager $STORE --root-ca-file api-ca.crt --api-servers $ADDRE
 keelson scheduler $STORE > scheduler.log 2>&1 &
 ```
 
-In this example, the control plane has administrator access to the store. For the more restrictive roles that `keelson up`
-uses, see `keelson help roles`.
+In the example above, the control plane uses `root.crt`, which grants administrator access to the store. For the more
+restrictive roles that `keelson up` uses, see `keelson help roles`.
 
 ## Start a node
 
@@ -8354,8 +8403,8 @@ A separate process, the pod supervisor, runs each pod's containers. Pods therefo
 down, and the restarted agent reconnects to them. While the store is unavailable, the node keeps its pods running and
 restarts their containers. For eviction, shutdown, reboots and node failure, see `keelson help nodes`.
 
-The `reserve` file in the node directory (`--dir`) occupies 4 MiB. When the disk is full, the node agent frees this
-space so that pods can still be deleted.
+The `reserve` file in the node directory (`keelson agent --dir`) occupies 4 MiB. When the disk is full, the node agent
+frees this space so that pods can still be deleted.
 
 ### Enable logs and exec
 
@@ -8379,13 +8428,13 @@ audience as the resource.
 
 ### Choose the runtime
 
-`--runtime containers` runs pods in containers, and `--runtime process` runs them directly on the host. A pod can select
-its own runtime (`keelson help pods`). The `--runtime` value is saved in the node directory. A new node defaults to
-`containers` if the host can run containers. A node created before Keelson supported containers keeps `process` after an
-upgrade. The `process` runtime does not require root.
+`keelson agent --runtime containers` runs pods in containers, and `--runtime process` runs them directly on the host. A
+pod can select its own runtime (`keelson help pods`). If you omit `--runtime`, the node keeps the runtime that it last
+used. A new node defaults to `containers` if the host can run containers. A node created before Keelson supported
+containers keeps `process` after an upgrade. The `process` runtime does not require root.
 
-`--host-processes=off` rejects pods that would run directly on the host, without a container. See
-`keelson help pod-security`.
+With `keelson agent --host-processes=off`, the node rejects pods that would run directly on the host, without a
+container. See `keelson help pod-security`.
 
 `kubectl describe node` reports runtime problems in these conditions:
 
@@ -8403,9 +8452,9 @@ command runs 20 hollow nodes:
 keelson agent --hollow 20 --seed 1 --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key
 ```
 
-The `--cert` certificate needs read and write access to `/nodes/NAME/` in the store for every hollow node. Set its
-organization (O) to `root`, or to the name of a role with that access (`keelson help roles`). Two pod annotations
-control the simulated containers. You can change both while the pod runs:
+The certificate in `keelson agent --cert` needs read and write access to each hollow node's key prefix in the store,
+`/nodes/NAME/`. Set its organization (O) to `root`, or to the name of a role with that access (`keelson help roles`).
+Two pod annotations control the simulated containers. You can change both while the pod runs:
 
 | Annotation | Effect |
 |---|---|
@@ -8414,8 +8463,8 @@ control the simulated containers. You can change both while the pod runs:
 
 ## Static pods
 
-The node agent runs static pods from manifest files on its host, even without a control plane. It reads the files from
-`--pod-manifest-path`, by default `manifests/` under the agent's `--dir`.
+The node agent runs static pods from manifest files on its host, even without a control plane. Set the manifest
+directory with `keelson agent --pod-manifest-path`. The default is `manifests/` under the agent's `--dir`.
 
 ```sh
 kubectl run web --image=nginx --dry-run=client -o yaml > /var/lib/keelson/nodes/n1/manifests/web.yaml
@@ -8425,11 +8474,12 @@ kubectl get pod web-n1
 - Each `.yaml`, `.yml` or `.json` file must contain one Pod. Unknown fields are ignored.
 - If you change a file, the node agent stops the old pod and then starts the new one. If you remove the file, the agent
   stops the pod.
-- If a file becomes invalid, its pod is left unchanged until the node agent restarts. The agent logs the error.
-- If two files define the same pod, the agent uses the file whose name sorts first. This includes backup copies whose
-  names end in `.yaml`.
-- The API server shows a mirror pod named `NAME-NODE`, which you can use with `kubectl get`, `logs` and `exec`. If you
-  delete the mirror pod, it is re-created and the static pod is not affected.
+- If a file becomes invalid, the node agent logs the error and leaves the pod running. If the agent restarts while the
+  file is still invalid, it stops the pod.
+- If two files define the same pod, the agent uses the file whose name sorts first. A backup copy whose name ends in
+  `.yaml` can therefore override the original file.
+- Each static pod has a mirror pod in the API, named `<pod>-<node>`. You can use the mirror pod with `kubectl get`,
+  `logs` and `exec`. If you delete the mirror pod, it is re-created and the static pod is not affected.
 - If the API server rejects the mirror pod, for example because its namespace does not exist, the static pod still runs.
 - If a static pod is evicted or does not fit on the node, the agent retries within 20 seconds.
 
@@ -8441,13 +8491,14 @@ kubectl get pods -n kube-system
 kubectl logs -n kube-system apiserver-1-n1
 ```
 
-With `--static-pods`, the API servers, controller managers and schedulers run as static pods. The node agent of the
-first node (such as `n1`) restarts them when they exit. These pods run directly on the host, without a container, so
-they do not need an image. The store members and the node agent do not run as pods; a background process started by
+With `keelson up --static-pods`, the API servers, controller managers and schedulers run as static pods. The node agent
+of the first node (such as `n1`) restarts them when they exit. These pods run directly on the host, without a container,
+so they do not need an image. The store members and the node agent do not run as pods; a background process started by
 `keelson up` supervises them.
 
-To configure these pods, use the flags of `keelson up`. That command overwrites manual edits to the manifests. In a
-multi-host cluster, control plane pods on a host that runs a store member do not connect to members on other hosts.
+To configure the control plane pods, use the flags of `keelson up`. That command overwrites manual edits to the
+manifests. If a host runs a store member, its control plane pods use only that member and do not fail over to members on
+other hosts.
 
 ## Limits
 
@@ -8666,11 +8717,11 @@ keelson addon disable monitoring --purge               # remove it and delete it
 Ingress, DNS, the dashboard and the metrics API for `kubectl top` are built in, and are not add-ons. To enable Ingress,
 run `keelson up --ingress all`. To open the dashboard, run `keelson dashboard`.
 
-`keelson addon list` exits with code 1 if an add-on is unhealthy, or is only partly enabled or disabled. `enable` and
-`disable` wait up to `--timeout` (default 2m), and then report why they have not finished. You can safely run either
-command again at any time, including after an interruption.
+`keelson addon list` exits with code 1 if an add-on is unhealthy, or is only partly enabled or disabled.
+`keelson addon enable` and `keelson addon disable` wait up to `--timeout` (default 2m) for the change to finish. If they
+time out, they report the reason. You can safely run either command again at any time, including after an interruption.
 
-`keelson addon list`, `enable` and `disable` accept `--dir` to select the cluster directory (`DIR` in this chapter).
+To select the cluster directory, pass `--dir DIR`. Paths in this chapter use `DIR` for that directory.
 
 ## Enable, configure and update an add-on
 
@@ -8678,18 +8729,19 @@ command again at any time, including after an interruption.
 older versions of the add-on that the current version no longer needs. If you edited a field that the add-on sets, your
 edit is overwritten.
 
-Settings that you pass with `--set KEY=VALUE` are saved for later runs. `--set KEY=` resets a setting to its default.
+`keelson addon enable NAME --set KEY=VALUE` saves the setting, so you do not need to pass it again. `--set KEY=` resets
+a setting to its default.
 
 If an add-on depends on another add-on, the dependency is enabled first. You cannot disable an add-on that another
 enabled add-on requires.
 
-`enable` never modifies an existing object that lacks the add-on's label. If you already created a namespace or
-CustomResourceDefinition that the add-on needs, the add-on uses that object and never deletes it. If any other object
-has a conflicting name, `enable` fails before it changes anything.
+`keelson addon enable` never modifies an existing object that lacks the label `keelson.dev/addon=NAME`. If you already
+created a namespace or CustomResourceDefinition that the add-on needs, the add-on uses that object and never deletes it.
+If any other object has a conflicting name, `enable` fails before it changes anything.
 
 Some add-ons run a process named `addon-NAME` on the host. Keelson starts and restarts this process automatically.
 `keelson status` lists it, and `keelson upgrade` upgrades it. The process authenticates to the API server as the user
-`keelson:addon:NAME`. After you upgrade Keelson, run `enable` again to update the add-on's objects and image.
+`keelson:addon:NAME`. After you upgrade Keelson, run `keelson addon enable NAME` to update the add-on's objects and image.
 
 | Location | Contents |
 |---|---|
@@ -8715,13 +8767,14 @@ Run `keelson addon` on a control plane host. An add-on's process, image and data
 add-on. You can change the add-on only from that host.
 
 If the host that runs an add-on is permanently lost, remove the host with `keelson hosts remove`. Then, on another
-control plane host, disable the add-on with `--purge` and enable it again.
+control plane host, run `keelson addon disable NAME --purge` and enable the add-on again.
 
 ## Limits
 
-- Add-ons are compiled into Keelson. To write a new add-on, add a file to `Sources/AddOns/AddOnBundles/Catalog`.
+- Add-ons are compiled into Keelson. To write a new add-on, add a Swift file to `Sources/AddOns/AddOnBundles/Catalog` in
+  the Keelson source code.
 - An add-on does not fail over to another host. Backups of the store do not include add-on data.
-- `disable` deletes the add-on's namespace even if it contains Events, Endpoints or Leases that you created.
+- `keelson addon disable` deletes the add-on's namespace even if it contains Events, Endpoints or Leases that you created.
 - Disable an add-on before you downgrade to a Keelson version that does not include it.
 
 ## In this chapter
@@ -8773,8 +8826,8 @@ Change a setting with `keelson addon enable monitoring --set KEY=VALUE`.
 | `max-series` | Maximum number of time series in memory | 500000 |
 | `external-url` | Base URL for the links in alerts; set it if you expose the API | `auto` (the host's own URL) |
 
-The labels of all series in memory can total at most `max-series` KiB (500,000 KiB by default). If a target's new series
-would exceed this size or the maximum number of series, the target is reported as down.
+`max-series` also limits the total size of the labels in memory: the default of 500,000 series allows 500,000 KiB. If a
+target's new series would exceed this size or the maximum number of series, the target is reported as down.
 
 ## Connect Grafana and other clients
 
@@ -8819,8 +8872,8 @@ kubectl annotate pod web prometheus.io/scrape=true prometheus.io/port=8080
 `prometheus.io/port` is a port number or name. If you omit it, every declared port is scraped. You can also set the
 annotations `path`, `scheme`, `interval` and `param_NAME`, each with the prefix `prometheus.io/`.
 
-Alternatively, create a PodMonitor or ServiceMonitor in any namespace. The targets get the same labels as with
-prometheus-operator.
+Instead of using annotations, you can create a PodMonitor or ServiceMonitor in any namespace. The targets get the same
+labels as with prometheus-operator.
 
 ```yaml
 apiVersion: monitoring.coreos.com/v1
@@ -8837,12 +8890,12 @@ spec:
 | Each endpoint | `port`, `portNumber`, `targetPort`, `scheme`, `path`, `params`, `interval`, `scrapeTimeout`, `honorLabels`, `honorTimestamps`, `relabelings`, `metricRelabelings`, `basicAuth`, `authorization`, `bearerTokenSecret` |
 | `tlsConfig` of an endpoint | `ca`, `cert`, `keySecret`, `serverName`, `insecureSkipVerify` |
 
-If an object has an unsupported field, or an invalid port, duration or regular expression, the monitor records an Event.
-To see the Event, run `kubectl describe` on that object.
+If a PodMonitor or ServiceMonitor has an unsupported field, or an invalid port, duration or regular expression, the
+monitor records an Event. To see the Event, run `kubectl describe` on that object.
 
-Scrape credentials are read from the namespace of the PodMonitor or ServiceMonitor. A user who can create these objects
-can therefore make the monitor send any Secret in that namespace to the user's pod. The monitor has permission to list
-all Secrets, but requests only the referenced ones.
+Scrape credentials are read from the namespace of the PodMonitor or ServiceMonitor. A user who can create a PodMonitor
+or ServiceMonitor can therefore make the monitor send any Secret in that namespace to the user's pod. The monitor has
+permission to list all Secrets, but requests only the referenced ones.
 
 ## Storage and disk usage
 
@@ -8911,9 +8964,9 @@ An invalid parameter or query returns status 400. A valid query that fails durin
 - If several series have equal values, `topk` prefers those that come first in its input. Prometheus chooses
   arbitrarily.
 - Date functions return NaN for a timestamp that is more than 31,000 years from 1970.
-- The `timeout` parameter is ignored. Instead, a query fails if it processes too many samples (see "Total work of a
-  query" under "Limits"). `rate`, `increase` and `delta` process each sample only once. Functions such as
-  `avg_over_time` process the entire range again at every step, so they reach the limit sooner.
+- Queries ignore the `timeout` parameter. A query fails if it processes too many samples (see "Total work of a query"
+  under "Limits"). `rate`, `increase` and `delta` process each sample only once. Functions such as `avg_over_time`
+  process the entire range again at every step, so they reach the limit sooner.
 
 ### Compatibility tests
 
@@ -8922,25 +8975,25 @@ ONLY_TARGETS=PrometheusTests swift test
 KEELSON_QUERY_SEED=1000 KEELSON_QUERIES=5000 ONLY_TARGETS=PrometheusTests swift test --filter generated
 ```
 
-These tests send the same samples and queries to Keelson and to Debian's `prometheus` package. The tests run all queries
-from `ceph-grafana-dashboards` and 500 generated queries, each as an instant query and as a range query. The generated
-queries omit the cases in which `predict_linear` and `timestamp` differ from Prometheus.
+The compatibility tests send the same samples and queries to Keelson and to Debian's `prometheus` package. The tests run
+all queries from `ceph-grafana-dashboards` and 500 generated queries, each as an instant query and as a range query. The
+generated queries omit the uses of `predict_linear` and `timestamp` listed under "Differences from Prometheus".
 
-Both servers must return identical statuses, labels and timestamps. Values may differ by 1e-9 (relative, or absolute for
-values below 1). `KEELSON_QUERY_SEED` sets the random seed for the generated queries. A non-default seed can produce
-larger rounding differences, for example in the `stddev` of timestamps.
+Keelson and Prometheus must return identical statuses, labels and timestamps. Values may differ by 1e-9 (relative, or
+absolute for values below 1). `KEELSON_QUERY_SEED` sets the random seed for the generated queries. A non-default seed
+can produce larger rounding differences, for example in the `stddev` of timestamps.
 
 ## Limits
 
-- Samples are not replicated.
-- In a multi-host cluster, enable the add-on on a host that is also a node; otherwise the monitor cannot reach pods.
-  Open TCP port 9090 between the hosts. The scheduler and controller manager on another host are scraped only if that
-  host is a node.
+- Collected metrics are stored only on the host that runs the monitor.
+- In a multi-host cluster, enable the add-on on a host with the `node` role; otherwise the monitor cannot reach pods.
+  Open TCP port 9090 between the hosts. The monitor scrapes a scheduler or controller manager only on its own host and
+  on hosts with the `node` role.
 - If a NetworkPolicy restricts ingress to a pod, add an `ipBlock` rule that allows the host that runs the monitor.
 - Targets must use the Prometheus text format or OpenMetrics. Exemplars, native histograms, quoted names in scraped data,
   HTTP redirects and remote write are not supported.
 - The `hashmod` relabeling action is not supported. Relabeling can change the port in `__address__`, but the IP address
-  must be that of the discovered target or its node.
+  must belong to the discovered target or to the target's node.
 - The metrics `kube_*_labels` and `kube_cronjob_next_schedule_time` are not available.
 - `apiserver_request_sli_duration_seconds` includes the time that requests spend in webhooks and queues.
 - For a volume that is a plain directory, `kubelet_volume_stats_*` reports the entire disk's usage.
@@ -8959,7 +9012,8 @@ larger rounding differences, for example in the `stddev` of timestamps.
 | Samples in a query response | 5 million |
 | Total work of a query | Equivalent to reading one billion stored samples |
 
-A query can read more than 20 million stored samples in total, because it loads only one series at a time.
+The limit of 20 million samples at a time does not restrict the total that a query reads, because a query loads only one
+series at a time.
 
 To use the kube-prometheus Grafana dashboards, also apply that project's PrometheusRules, which contain the required
 recording rules. Dashboard panels that use the following metrics show no data:
@@ -10339,16 +10393,17 @@ Keelson follows the "functional core, imperative shell" pattern. A **core** is a
 ordered list of effects. A core never reads a clock, generates random numbers, opens a socket or writes a log. Its **shell**
 supplies the time and random seeds, and performs the effects. `CoreHost` runs a core on an event loop.
 
-These parts are cores (logic without I/O or a clock): Raft, the write-ahead log, the key space, the store client, HTTP/2
-connections, every reconciler, the reconciler runtime, the API server and the node agent. Their tests therefore never
-wait for real time to pass. The simulator runs the real store members and clients with a simulated clock, disk and
-network, all determined by a random seed.
+A core is logic without I/O or a clock. The following parts are cores: Raft, the write-ahead log, the key space, the
+store client, HTTP/2 connections, every reconciler, the reconciler runtime, the API server and the node agent. Their
+tests therefore never wait for real time to pass. The simulator runs the real store members and clients with a simulated
+clock, disk and network, all determined by a random seed.
 
 ## Source layout
 
 Each directory under `Sources/` is a layer. A target can import only targets in its own layer or a lower one. A target
-named `XCore` contains logic, and the target `X` performs its I/O. In the following list, `X*` means both targets.
-`Package.swift` and `Tests/TidyTests` enforce these rules.
+whose name ends in `Core`, such as `NodeAgentCore`, contains logic. The target without that suffix (`NodeAgent`)
+performs the I/O. In the following list, an asterisk marks such a pair of targets. `Package.swift` and `Tests/TidyTests`
+enforce these rules.
 
 ```text
 Programs      keelson (main)  CLI* (client commands)  Manual  simulate  CommitPlugin
@@ -10375,51 +10430,55 @@ are in `Tests/<Target>Tests`, and `Bench` contains the programs that `keelson he
 
 ### Compile time
 
-A release build does not optimize the client commands, cluster setup, or the Docker, Mesos and delivery add-ons. These
-targets mostly wait for other processes, and optimization would multiply their compile time by six. `Package.swift`
-lists the unoptimized targets; put CPU-intensive code elsewhere.
+A release build does not optimize the client commands, cluster setup, or the add-on targets `Docker`, `Mesos` and
+`Delivery`, including their `Core` targets. These targets mostly wait for other processes, and optimization would
+multiply their compile time by six. `Package.swift` lists the unoptimized targets; put CPU-intensive code elsewhere.
 
 Functions with hundreds of callers, such as JSON lookups and validators, are marked `@inline(never)` to reduce compile
-time. Large fields of frequently copied values are stored on the heap (`@Indirect` or `@IndirectOptional`). Otherwise,
-each copy would need code to retain every reference in those fields.
+time. Large fields of frequently copied values are stored on the heap, using the property wrapper `@Indirect` or
+`@IndirectOptional`. Otherwise, each copy would need code to retain every reference in those fields.
 
 ## How a write reaches the store
 
 A store member does all its work, except disk I/O, on one event loop thread. A put request passes through five stages:
 
 1. The member reads bytes from the TCP connection, decrypts them and extracts the request message.
-2. The HTTP server passes the message to the handler of the store's client port.
+2. The HTTP server passes the request message to the handler of the store's client port.
 3. The handler queues the request as an event. At the end of the loop iteration, `StoreMember` processes all queued
    events in one step.
-4. The member collects the writes into a batch.
-5. The batch becomes one Raft log entry. The entry is sent to the followers and to the disk thread, which syncs once. The
-   entry is applied when it is durable on a quorum of members.
+4. The member collects pending write requests into a batch.
+5. Each batch of writes becomes one Raft log entry. The entry is sent to the followers and to the disk thread, which
+   syncs the write-ahead log once for the whole batch. The entry is applied when it is durable on a quorum of members.
 
-The response passes through four stages. Applying the entry produces a result for each request. The member collects the
-results of one loop iteration in a `ReplyBatch`. The member passes that batch to the handler of the client port.
-Finally, the HTTP/2 connection sends its buffered responses with one system call.
+The response to a write passes through four stages. First, the store member applies the Raft log entry, which produces a
+result for each request in the entry. The member collects the results of one loop iteration in a `ReplyBatch`. The
+member passes that batch to the handler of the client port. Finally, the HTTP/2 connection sends its buffered responses
+with one system call.
 
-A large value is copied three times: into the message, into the log entry and into the key space. The member writes the
-entry's bytes directly to files and sockets, and encodes each Raft append message once for all followers.
+A large value is copied three times: into the request message, into the Raft log entry and into the key space. The store
+member writes the log entry to files and sockets without another copy. It encodes each Raft append message once for all
+followers.
 
 ## How a pod is started
 
 1. The `replicaset` reconciler receives a ReplicaSet from its informers. Its `reconcile` method returns a plan, which
    lists the intended changes.
-2. `ObjectRegistry` applies API defaults and validation to each change. The controller manager commits the result as one
-   transaction, which fails if the controller manager is no longer the leader.
+2. `ObjectRegistry` applies API defaults and validation to each change that the reconciler planned. The controller
+   manager commits the result as one transaction, which fails if the controller manager is no longer the leader.
 3. The scheduler binds the pod to a node.
-4. The `dispatcher` reconciler copies the pod to a store key under `/nodes/<node>/desired/`.
+4. The `dispatcher` reconciler copies the pod to a store key under `/nodes/<node>/desired/`, a prefix that the node
+   agent watches.
 5. The node agent starts the pod and writes a status report.
-6. A reconciler merges the node agent's status report into the Pod object.
+6. The `pod-status` reconciler merges the node agent's status report into the Pod object.
 
-Starting a pod takes five store revisions: one transaction for each step from creating the Pod (2) to updating its
-status (6). A watch event triggers each of steps 3 to 6. A Kubernetes Event is written in the same transaction as the
-change that it describes.
+Starting a pod takes five store revisions: one each to create the Pod, bind it, copy it to the node's key prefix, write
+the node's status report, and update the Pod's status. Each write after the first is triggered by a watch event. A
+Kubernetes Event is written in the same transaction as the change that it describes.
 
-The scheduler caches data between scheduling runs. Its `ViewIndex` contains each node's total resource requests and the
-pending pods. Pods with the same scheduling requirements share a queue. `ViewIndex` is only an optimization. Everything
-that a new leader needs, such as a pod's nominated node, is in the store.
+The scheduler caches data between scheduling runs. This cache, a `ViewIndex`, contains the pending pods and the total
+resource requests on each node. Pending pods with the same scheduling requirements wait in the same queue. `ViewIndex`
+is only an optimization. Everything that the scheduler needs after a failover, such as a pod's nominated node, is in the
+store.
 
 On the node, `PodPlanner` determines which containers must be started or restarted. `PodPrerequisites` prepares their images,
 tokens, sandbox, network and volumes, and builds the specification for each run of a container. The node agent writes these
@@ -10431,43 +10490,44 @@ that already exist, so a restarted node agent can repeat all steps.
 
 ## How a Service is implemented
 
-The `network` reconciler reduces each Service, EndpointSlice and Node to a compact record under `/network/`. On every
-node, `NodeTable` uses the changed records to update a table. Each row of the table maps an address, protocol and port
-to endpoints. `IPVSPlan` or `NFTablesPlan` converts the changed rows into netlink messages, so the cost of an update
-depends only on the size of the change.
+The `network` reconciler writes a compact record for each Service, EndpointSlice and Node to the store, under
+`/network/`. Every node keeps a table in memory (`NodeTable`) and updates it when these records change. Each row of the
+table maps an address, protocol and port to endpoints. `IPVSPlan` or `NFTablesPlan` converts the changed rows into
+netlink messages, so the cost of an update depends only on the size of the change.
 
-At startup, and whenever it detects an external change to its rules, the proxy reads the kernel's rules and writes only
-the differences. The DNS server and the proxy both watch the records under `/network/`. The same code generates separate
-rules and routes for IPv4 and IPv6.
+At startup, the service proxy (Keelson's kube-proxy) reads the rules in the kernel and writes only the differences. It
+does so again whenever it detects an external change to those rules. The DNS server and the proxy both watch the store
+prefix `/network/`. The same code generates separate rules and routes for IPv4 and IPv6.
 
 ## How the API server works
 
-For log, streaming and `proxy` requests, the API server authorizes the request and selects the destination. `Upstreams`
-then connects to the node agent or the pod. `RelayedResponse`, which performs no I/O, converts each received chunk into
-output for the client.
+For log, streaming and `proxy` requests, the API server authorizes the request and selects the destination. Its
+`Upstreams` class then connects to the node agent or the pod. `RelayedResponse`, which performs no I/O, converts each
+received chunk into output for the client.
 
-At startup, the API server lists `/registry/` from the store in pages. Worker threads decode one page while the next is
-being fetched. The threads parse only the indexed fields; the rest of an object is parsed on first use. The server
-starts to handle requests when the list is complete. It then loads recent changes from the store, so that clients can
-resume watches.
+At startup, the API server reads all store keys under `/registry/`, one page at a time. Worker threads decode one page
+while the next is being fetched. The threads parse only the indexed fields; the rest of an object is parsed on first
+use. The server starts to handle requests when it has read all pages. It then loads recent changes from the store,
+so that clients can resume watches.
 
 ## Design decisions
 
 ### Leader election
 
-- **Every write of a leader is fenced.** Each transaction checks that the leader's election key still exists and is the
-  oldest key in that election. If a leader is paused until its lease expires, the store rejects its later writes.
-- **A leader resigns if the response to a write is lost.** If the write was already committed, the next leader sees it.
-  If the write arrives later, the store rejects it. A node agent's write succeeds only if the revision of the agent's
-  heartbeat key is unchanged. After a lost response, the agent rewrites that key, so the store rejects the delayed
-  write.
-- **A new leader starts work only after its caches reach the store revision at which it was elected.** Before a
-  reconciler processes an object again, it waits until its previous writes appear in the caches.
-- **A transaction changes at most one object of each kind.** All objects in a transaction get the same
+- **Every write by a controller's leader replica is fenced.** Each transaction checks that the leader's election key
+  still exists and is the oldest key in that election. If a leader is paused until its lease expires, the store rejects
+  its later writes.
+- **A controller's leader replica resigns if the store's response to a write is lost.** If the write was already
+  committed, the next leader sees it. If the write arrives later, the store rejects it. Node agents use their heartbeat
+  key for the same purpose. An agent's write succeeds only if that key still has the revision that it had when the write
+  was sent. After a lost response, the agent rewrites that key, so the store rejects the delayed write.
+- **A controller's new leader replica starts work only after its caches reach the store revision at which it was
+  elected.** Before a reconciler processes an object again, it waits until its previous writes appear in the caches.
+- **A store transaction changes at most one API object of each kind.** All objects in a transaction get the same
   `resourceVersion`. If two were of the same kind, a watch that resumed after the first would miss the second.
-- **A controller records each external call in the store before making the call** (`ExternalCall`). The store can reject
-  a former leader's writes, but cannot block its calls, for example to a cloud provider. A new leader waits until the
-  recorded calls have timed out.
+- **A controller records each call to an external system in the store before making the call** (`ExternalCall`). The
+  store can reject a former leader's writes, but cannot block its calls, for example to a cloud provider. A new leader
+  waits until the recorded calls have timed out.
 
 ### Store
 
@@ -10475,20 +10535,21 @@ resume watches.
   timestamp is past the lease's deadline. All members therefore expire a lease at the same entry, and the clock of a
   stalled leader has no effect.
 - **Corruption is distinguished from an interrupted write.** A member records the offset up to which its write-ahead log
-  is synced, both in each batch of log entries and in the file `log-end`. An invalid batch after that offset is
-  discarded with a warning. An invalid batch before that offset is corruption.
-- **Corrupted data on a member's disk causes the member to restart.** As in a crash, its pending writes and messages are
-  lost. A corrupted checkpoint (a snapshot on disk) can be replaced with a copy from any peer. If the log is corrupted,
-  the member gets a new ID, because the log might no longer show how it voted in Raft elections.
-- **A member that has lost data gets a new ID.** Copying data from its peers does not restore its record of how it voted
-  in Raft elections. A member also gets a new ID if it lacks writes that it acknowledged earlier, for example after a
-  disk snapshot is restored.
+  is synced. It writes this offset to each batch of log entries and to the file `log-end`. An invalid batch after that
+  offset is discarded with a warning. An invalid batch before that offset is corruption.
+- **A member restarts if it finds corrupted data on its disk.** As in a crash, the member's pending writes and messages
+  are lost. A corrupted checkpoint (a snapshot on disk) can be replaced with a copy from any peer. If the log is
+  corrupted, the member gets a new ID, because the log might no longer show how it voted in Raft elections.
+- **A member that has lost data gets a new ID.** The member can copy data from its peers, but cannot recover the record
+  of its own votes in Raft elections. A member also gets a new ID if it lacks writes that it acknowledged earlier, for
+  example after a disk snapshot is restored.
 - **A failed disk sync stops the member**, because it is then unknown which data is durable.
 - **Raft uses pre-vote, check-quorum and read index.** Entries are committed in batches, and are sent to followers without
   waiting for earlier acknowledgments.
-- **Values stay in their serialized form.** The revision history is split into immutable 1 MiB segments, and a B-tree
-  maps each key to its revisions. A checkpoint (a snapshot on disk) therefore writes each segment only once. A segment
-  is rewritten only when compaction has made a quarter of its data obsolete.
+- **The store keeps values in their serialized form.** The revision history, which contains the values, is split into
+  immutable 1 MiB segments. A B-tree maps each key to its revisions. Because segments are immutable, checkpoints
+  (snapshots on disk) write each segment only once. A segment is rewritten only when compaction has made a quarter of
+  its data obsolete.
 - **Watchers that have fallen behind share one scan of the revision history.** Separate scans would be wasteful:
   thousands of nodes can fall behind at once, and each needs only a few records.
 
@@ -10496,63 +10557,64 @@ resume watches.
 
 - **All writes use the same admission code**, whether they come from kubectl, a controller or `keelson apply`. All quotas that
   apply to an object are charged in the transaction that creates it.
-- **Quota updates are pipelined.** A process does not wait for its previous transaction, but computes the new
-  ResourceQuota usage from that transaction's expected result. Each transaction succeeds only if the stored usage equals
-  that expected result; it does not compare revisions. Many create requests can then be in flight, and the store still
-  checks each one. While these transactions are in flight, other processes cannot update the quota. To let them do so,
-  the process stops pipelining after 16 consecutive round trips to the store. The same method is used for the store keys
-  that grant nodes access to ConfigMaps and Secrets.
+- **Quota updates are pipelined.** An API server or controller manager sends each ResourceQuota update without waiting
+  for the previous one to commit. It computes the new usage from the usage that the previous transaction writes. The new
+  transaction succeeds only if the store contains that previous usage; revisions are not compared. Many create requests
+  can then be in flight, and the store still checks each one. While these transactions are in flight, other processes
+  cannot update the quota. The sending process therefore pauses pipelining after 16 consecutive round trips to the
+  store. Updates to the store keys that grant nodes access to ConfigMaps and Secrets are also pipelined.
 - **The API server processes a write again after it calls an admission webhook.** `ObjectRegistry` performs no I/O, so
   it throws an error that describes the required webhook call. The API server makes the call, saves the response, and
-  runs the write again with the same time and random seed. The second run uses the saved response, unless the object has
-  changed since the first run.
-- **A reconciler commits its own writes, even if they need admission webhooks.** An API server only calls the webhooks
-  and returns the resulting transaction to the reconciler. The reconciler sends the transaction to the store, which
-  checks the reconciler's permissions and leadership. The store responds directly to the reconciler, so an API server
-  crash cannot lose the result.
-- **A node calls the API server only for tokens and Events.** Tokens must not pass through the store, because they would
-  remain in its history. Losing a node's Event is acceptable, so Events are sent asynchronously and do not delay pod startup.
+  runs the write again with the same time and random seed. The saved response is used only if the object has not changed
+  since the first run.
+- **A reconciler commits its own writes, even if they need admission webhooks.** For such a write, an API server calls
+  the webhooks and builds the store transaction. It returns the transaction to the reconciler without committing it. The
+  reconciler sends the transaction to the store, which checks the reconciler's permissions and leadership. The store
+  responds directly to the reconciler, so an API server crash cannot lose the result.
+- **A node calls the API server only to request tokens and to send Events.** A token that was written to the store would
+  remain in the revision history, so tokens must not pass through the store. Losing a node's Event is acceptable, so
+  Events are sent asynchronously and do not delay pod startup.
 
 ### Memory and strings
 
 - **Processes limit the memory that they retain.** Large blocks of freed memory are returned to the operating system
-  immediately. Store members retain only 1 MiB of compacted log entries. Caches store small ConfigMaps, Secrets and
-  Events in serialized form.
+  immediately. After compacting the Raft log, a store member retains only 1 MiB of the compacted entries for slow
+  followers. Caches store small ConfigMaps, Secrets and Events in serialized form.
 - **Large values are shared.** Swift copies a struct field by field, and one run of a reconciler can read thousands of
-  objects. Object metadata and derived fields are therefore immutable classes, and hot loops use `mutating` methods,
-  which access large values in place.
-- **External strings are compared as bytes.** Swift's `String` treats canonically equivalent Unicode sequences as equal,
-  and merges a separator with a following combining mark. Code that compares identities, keys, paths or shell words uses
-  `String+Bytes.swift` instead.
+  objects. Object metadata and fields that are cached from an object's JSON are therefore stored in immutable classes.
+  Performance-critical loops use `mutating` methods, which access large values without copying them.
+- **Strings from outside the process are compared as bytes.** Swift's `String` treats canonically equivalent Unicode
+  sequences as equal, and merges a separator with a following combining mark. Code that compares identities, keys, paths
+  or shell words therefore uses the functions in `String+Bytes.swift`, which operate on bytes.
 
 ### Cluster management
 
 - **Certificate rotation depends only on the certificate files and the clock.** Each rotation step renames a single
   file, so any process can resume an interrupted rotation.
 - **Each host manages only its own processes.** `up`, `down`, `status` and `upgrade` therefore use the same code in
-  single-host and multi-host clusters. Processes receive server addresses only through flags. When an address changes,
-  the host's `keeper` daemon restarts the processes with the new flags.
+  single-host and multi-host clusters. A process learns the addresses of the cluster's servers only from its
+  command-line flags. When an address changes, the host's `keeper` daemon restarts the processes with the new flags.
 - **Failover of the API server's virtual IP address does not use the store.** If the address were assigned through a
   store lease, failover might have to wait for a store leader election and then for the lease to expire.
 
 ### Add-ons
 
-- **Add-ons are API clients.** The control plane and node targets cannot import add-on targets. RBAC, admission and
-  quotas apply to add-ons in the same way as to users.
-- **Add-on controllers are not reconcilers.** They implement a simpler protocol, `Controller`, which `APIController`
-  runs against the API server. A `Controller` also performs no I/O, but it has no work queue: any change causes it to
-  evaluate all of its objects again. A `Controller` runs as one process without leader election or fencing, and is not
-  tested in the simulator.
+- **Add-ons are API clients.** The Swift targets of the control plane and the node cannot import the targets of add-ons.
+  RBAC, admission and quotas apply to add-ons in the same way as to users.
+- **Add-on controllers are simpler than the built-in controllers (reconcilers).** They implement the Swift protocol
+  `Controller`. `APIController` runs a `Controller` as a client of the API server. A `Controller` also performs no I/O,
+  but it has no work queue: any change causes it to evaluate all of its objects again. A `Controller` runs as one
+  process without leader election or fencing, and is not tested in the simulator.
 - **Keelson garbage-collects the image registry itself.** The garbage collector in docker-registry works only while the
   registry is stopped. That collector also deletes the blobs of unfinished pushes and breaks image indexes. Keelson
-  instead reads the registry's log to find the blobs that clients still need. It then pauses the registry and deletes
-  the unused blobs.
+  instead follows the log output of docker-registry to find the blobs that clients still need. It then pauses the
+  registry and deletes the unused blobs.
 - **Each Mesos resource offer is represented by a pod** that reserves the offered resources. The scheduler therefore
-  remains the only component that allocates resources. The offer expires when the node stops the pod after its
-  `activeDeadlineSeconds`.
-- **Pods of CI pipelines report results in their termination messages.** These messages contain commits, image digests
-  and the last log lines. Pods that run user code therefore need no API permissions, and the pipeline controller gets
-  results by watching objects.
+  remains the only component that allocates resources. When the pod exceeds its `activeDeadlineSeconds`, the node stops
+  the pod and the offer expires.
+- **The pods that run a CI pipeline report results in container termination messages.** These messages contain commits,
+  image digests and the last log lines. Pods that run user code therefore need no API permissions, and the pipeline
+  controller gets results by watching objects.
 - **A dashboard session has no identity of its own.** Each request is authenticated again with the certificate or token
   that was used to create the sign-in link. Sessions therefore need no separate code for credential expiry and
   revocation.
@@ -10741,13 +10803,13 @@ depend on the node agent or the store.
 Each pod supervisor is forked from the node's `keelson supervisor-template` process, so the supervisors share most of their
 memory.
 
-For its first 10 seconds, a pod supervisor executes runc from a read-only in-memory copy. Containers start faster this
-way, because runc does not need to protect its binary from being overwritten by a container. When runc runs from the
-copy, `ps` shows a number instead of the name `runc`. After you update runc, new pods use the new version.
+For its first 10 seconds, a pod supervisor executes a read-only copy of the runc binary from memory. Containers start
+faster this way, because runc does not need to protect its binary from being overwritten by a container. When runc runs
+from the copy, `ps` shows a number instead of the name `runc`. After you update runc, new pods use the new version.
 
-A node starts as many pods at a time as it has CPUs, but at least two. A pod counts toward this limit until its first
-container starts or 250 ms have passed. A pod that is waiting for an image or a Secret does not count. While pods are
-starting, the node agent delays sending Events by up to 3 seconds.
+A node starts at most one pod per CPU at a time (two pods if it has only one CPU). A pod counts toward this limit until
+its first container starts, but for no more than 250 ms. A pod that is waiting for an image or a Secret does not count.
+While pods are starting, the node agent delays sending Events by up to 3 seconds.
 
 ## The pod directory
 
@@ -10769,8 +10831,8 @@ the pod. For the data that Keelson retains about deleted pods, see `keelson help
 
 ### Corrupted state files
 
-An unreadable state file is saved as `<name>.damaged`. The node agent or the pod supervisor then restores the file from
-memory, if possible. Otherwise, the result depends on the file:
+If a pod's state file is unreadable, Keelson saves it as `<name>.damaged`. The node agent or the pod supervisor then
+restores the file from memory, if possible. Otherwise, the result depends on the file:
 
 | Damaged file | Result |
 |---|---|
@@ -10778,7 +10840,7 @@ memory, if possible. Otherwise, the result depends on the file:
 | `record`, `orders` | The containers terminate with `ContainerStatusUnknown`, and the `restartPolicy` applies. Volumes are preserved. |
 | A network state file in `sandbox/` | The pod is reconnected to the network with a new IP address. |
 
-A pod is not ready while the node agent cannot use the pod directory or the pod supervisor cannot start. The pod is also
+A pod is not ready if its supervisor cannot start, or if the node agent cannot use the pod directory. The pod is also
 not ready while a full or read-only disk prevents the supervisor from recording a container's exit.
 
 ## Container logs
@@ -10786,8 +10848,9 @@ not ready while a full or read-only disk prevents the supervisor from recording 
 Logs use the CRI format: `<time> stdout F <text>`. A line longer than 16 KiB is split into parts marked `P` (partial). A
 final line without a newline is also marked `P`.
 
-The pod supervisor writes and rotates the files (`keelson help logging`). In `/var/log/pods`, the file `.owner` in each
-pod's directory contains the path of the pod directory. A node removes only the directories that it owns.
+The pod supervisor writes and rotates the log files (`keelson help logging`). A node removes only the directories that
+it created in `/var/log/pods`. It identifies them by their `.owner` file, which contains the path of `pods/<uid>` in
+the node directory.
 
 ## Termination reasons and exit codes
 
@@ -10803,13 +10866,14 @@ containers.
 | `ContainerStatusUnknown` | 137 | The exit status could not be determined. |
 | `NodeShutdown` | Any | The pod supervisor received SIGTERM (containers then have 10 seconds to exit), or the host rebooted. |
 
-For `Completed` and `Error`, the termination message is the last 4 KiB of the file at `terminationMessagePath`. If
-`FallbackToLogsOnError` applies, the message is the last 80 log lines, up to 2 KiB.
+If the reason is `Completed` or `Error`, the termination message is the last 4 KiB of the file at
+`terminationMessagePath`. With `FallbackToLogsOnError`, if a container fails and that file is empty, the message is the
+last 80 log lines, up to 2 KiB.
 
 ## Exec and attach sessions
 
 When a client disconnects, an `exec` command with a terminal receives SIGHUP. A command without a terminal keeps
-running. Input that the client already sent stays available to the command for one hour. Any further output from the
+running. For one hour, that command can still read input that the client already sent. Any further output from the
 command and its background processes is discarded.
 
 A slow client slows down its `exec` command, but never a container. An `attach` session closes when the client falls 8 MiB
@@ -10818,7 +10882,8 @@ behind the container's output. A pod supports up to 128 concurrent sessions.
 ## Pause processes
 
 With `shareProcessNamespace`, PID 1 in the pod is a `/pause` process that has no privileges and no access to the host's
-files. For each container that sets `stdin` or `tty`, a separate idle process keeps the container's standard input open.
+files. For each container that sets `stdin` or `tty`, Keelson runs an idle process to keep the container's standard
+input open.
 
 ## Crash recovery
 
@@ -10832,19 +10897,19 @@ restart count, even after a power loss.
 | A pod supervisor | Sessions are closed. Output that was read but not yet logged, such as a partial line, is lost. |
 
 If a pod supervisor is killed, the node agent immediately starts a new one, which adopts the running containers. If the
-new supervisor is killed in its first 10 seconds, the agent restarts it with an exponential backoff from 1 second to 60
-seconds. While no supervisor is running, each output stream buffers up to 64 KiB. When that buffer is full, the
-container's writes block. If a container was terminating, the new supervisor restarts the grace period.
+new supervisor is also killed within 10 seconds of starting, the agent delays the next start (exponential backoff from 1
+second to 60 seconds). While no supervisor is running, a container's stdout and stderr each buffer up to 64 KiB. When a
+buffer is full, the container's writes block. If a container was terminating, its full grace period starts again.
 
 ## Limits
 
 - If a container exits while no pod supervisor is running, the container's buffered output is lost.
-- If a pod supervisor is killed, the node agent records the containers' exit codes instead. If the agent also restarts,
-  an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. On Linux 6.15 or later, an exit
-  code can be lost only if the container exits before the new supervisor starts.
+- If a pod supervisor is killed, the node agent takes over recording the containers' exit codes. If the agent then
+  restarts, an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. On Linux 6.15 or later,
+  an exit code can be lost only if the container exits before the new supervisor starts.
 - If the pod supervisor is killed while it is starting a container, the start fails and the container's command does not
   run.
-- Early Keelson releases ran pods without containers. An upgrade from such a release kills the processes of existing
+- Early Keelson releases ran pods as plain host processes. An upgrade from such a release kills the processes of existing
   pods, which then report `ContainerStatusUnknown`.
 
 """#),
