@@ -1,6 +1,6 @@
-# A network plug-in as flannel and Calico install theirs: a pod on each node, in the host's network
-# because there is no other yet, puts a CNI configuration where the agent looks for it. Until then
-# other pods wait. The programs that it names are Debian's.
+# Installs a CNI configuration on each node, as flannel and Calico do. Until then, the nodes are
+# NotReady, so the pods use the host network and tolerate all taints. The configuration chains
+# Keelson's own plugin with Debian's bandwidth plugin.
 #
 #   apt-get install containernetworking-plugins
 #   keelson up --agent-flag=cni-conf-dir=/etc/keelson/cni --agent-flag=cni-bin-dir=/usr/lib/cni
@@ -9,11 +9,11 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: network-plugin}
 data:
-  10-pods.conf: |
-    {"cniVersion": "1.0.0", "name": "pods", "type": "ptp", "mtu": 1400,
-     "capabilities": {"ipRanges": true},
-     "ipam": {"type": "host-local", "dataDir": "/etc/keelson/cni/leases",
-              "routes": [{"dst": "0.0.0.0/0"}]}}
+  10-pods.conflist: |
+    {"cniVersion": "1.0.0", "name": "pods", "plugins": [
+      {"type": "keelson", "mtu": 1400, "capabilities": {"ipRanges": true, "portMappings": true},
+       "clusterCIDRs": ["10.244.0.0/16"], "nonMasqueradeCIDRs": ["10.243.0.0/24"]},
+      {"type": "bandwidth", "capabilities": {"bandwidth": true}}]}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -35,7 +35,7 @@ spec:
             - sh
             - -ec
             # The agent must never find half a file.
-            - draft=$(mktemp -p /host); cp /source/10-pods.conf $draft; mv $draft /host/10-pods.conf
+            - draft=$(mktemp -p /host); cp /source/*.conflist $draft; mv $draft /host/10-pods.conflist
           volumeMounts:
             - {name: source, mountPath: /source}
             - {name: host, mountPath: /host}

@@ -85,6 +85,19 @@ import Testing
     #expect(try JSONValue(parsing: chain.plugins[0].input(previous: nil))["cniVersion"] == "1.0.0")
   }
 
+  // CNI specification 1.1, section 2.
+  @Test func `operations depend on the version and can be disabled`() throws {
+    let table: [(String, [CNIChain.Command])] = [
+      (#""0.3.1""#, []), (#""1.0.0""#, [.check]),
+      (#""1.1.0""#, [.check, .status, .collectGarbage]),
+      (#""1.1.0","disableCheck":true,"disableGC":true"#, [.status]),
+    ]
+    for (members, expected) in table {
+      let chain = try chain(Self.list.replacing(#""1.0.0""#, with: members))
+      #expect([CNIChain.Command.check, .status, .collectGarbage].filter(chain.allows) == expected)
+    }
+  }
+
   @Test func `a configuration that cannot serve says why`() {
     let table = [
       ("{", "not valid JSON"), (#"{"type":"ptp"}"#, "network name"),
@@ -117,6 +130,10 @@ import Testing
       (Bytes(Self.list), { _ = try chain($0.text) }),
       (Bytes(Self.result), { _ = try NetworkResult(decoding: $0).addresses }),
       (attachment.encoded, { _ = try PodAttachment(decoding: $0) }),
+      (
+        Bytes(#"{"cniVersion":"1.1.0","name":"n","podCIDRs":["10.7.0.0/24"],"mtu":1400}"#),
+        { _ = try CNIRequest(input: $0, environment: { _ in "ADD" }).settings() }
+      ),
       (routing.encoded, { _ = try NodeRouting(decoding: $0) }),
       ("255.255.255.250/29", { _ = IPRange($0.text)?.podAddresses(after: nil).first }),
       ("search a. b\nnameserver ::1\n", { _ = ResolverConfiguration(parsing: $0.text).text }),

@@ -13,6 +13,9 @@ public enum Keelson {
   }
 
   private static func run(arguments: [String]) -> Int32 {
+    if arguments.isEmpty, Machine.environmentValue("CNI_COMMAND") != nil {
+      return KeelsonPlugin.run()
+    }
     if isDaemon(arguments) { OOMScore.protectDaemon() }
     let arguments = withCommandFirst(arguments)
     return Help.run(ifRequestedBy: arguments) ?? commands.run(arguments)

@@ -35,6 +35,7 @@ extension NodeAgent {
       report.enforcesPolicies =
         policies != nil && configuration.runtime == .containers
         && !supplier.work.network.bridgeFilter.isLacking
+      report.networkProblem = cni?.problem
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
       report.images = supplier.images.list().map(NodeReport.Image.init)

@@ -32,6 +32,8 @@ public final class NodeAgent {
   private(set) var agentPort: AgentPort?
   private var manifests: ManifestDirectory?
   private var reports: RepeatingTimer?
+  /// It is nil on a node that uses no CNI plugins.
+  private(set) var cni: CNIMonitor?
   var parentCgroupSettings: [CgroupValues.Setting] = []
   private var onStopped: (() -> Void)?
 
@@ -139,6 +141,7 @@ public final class NodeAgent {
     archive.start(with: pods.map(\.uid))
     try listen()
     try startPolicies(for: pods)
+    try monitorCNI()
     logger.info("node agent started", ["node": configuration.node, "pods": pods.count])
     // First, so that what the node has is known before a pod is taken.
     reportNode()
@@ -168,6 +171,18 @@ public final class NodeAgent {
       with: pods.map { pod in
         (pod, PodNetwork.addresses(of: PodDirectory("\(configuration.podsFolder)/\(pod.uid)")))
       })
+  }
+
+  private func monitorCNI() throws(Failure) {
+    guard configuration.network.cniConfigurationFolder != nil, configuration.runtime == .containers
+    else { return }
+    do throws(Errno) {
+      cni = try CNIMonitor(
+        supplier.work.network, loop: loop, logger: logger, record: supplier.apiServer.record)
+    } catch {
+      throw .system("cannot start the threads for CNI plugins", error)
+    }
+    cni?.onChange = { [weak self] in self?.reportNode() }
   }
 
   private func followManifests() throws(Failure) {
@@ -236,6 +251,7 @@ public final class NodeAgent {
     supplier.close()
     lookout.close()
     policies?.close()
+    cni?.close()
     manifests?.close()
     reports?.cancel()
     agentPort?.close()

@@ -114,6 +114,15 @@ final class PrerequisiteRunner {
       case .measureStorage, .remove: cleaners
       }
     if pool === makers { warmer.warm() }
-    loop.offload(to: pool, { [work] in work.take(step, in: folder) }, completion: completion)
+    loop.offload(
+      to: pool, { [work] in work.take(step, in: folder) },
+      completion: { [apiServer] answer in
+        if case .attachNetwork(let spec, _) = step, case .addresses = answer,
+          let warning = PodNetwork.bandwidthWarning(for: folder, spec)
+        {
+          apiServer.record(warning)
+        }
+        completion(answer)
+      })
   }
 }

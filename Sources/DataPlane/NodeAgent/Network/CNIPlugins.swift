@@ -2,19 +2,21 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Calls the plugins of a CNI chain for one pod.
+/// Calls the plugins of a CNI chain.
 struct CNIPlugins {
   let chain: CNIChain
-  let attachment: PodAttachment
+  /// The pod; nil for STATUS and GC.
+  var attachment: PodAttachment?
   /// The pod's network namespace; nil where it is gone.
-  let namespace: String?
+  var namespace: String?
 
-  private static let patience = Duration.seconds(60)
+  private static let timeout = Duration.seconds(60)
+  private static let statusTimeout = Duration.seconds(5)
 
   /// Reads the node's chain; nil where it routes by itself. The folder is read for each pod,
   /// because a network's add-on usually writes its file while the node runs.
   static func configuredChain(
-    _ settings: NetworkSettings, ports: [PortMapping]
+    _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
     guard let folder = settings.cniConfigurationFolder else { return nil }
     let names = try trying(to: "list the CNI configurations in \(folder)") { () throws(Errno) in
@@ -22,18 +24,20 @@ struct CNIPlugins {
     }
     guard let name = CNIChain.chosenFile(among: names) else {
       throw HostFailure(
-        "the network is not ready: \(folder) has no .conflist, .conf or .json file; "
-          + "add a CNI network configuration to that directory")
+        "\(folder) has no .conflist, .conf or .json file; add a CNI network configuration to "
+          + "that directory")
     }
     let path = folder + "/" + name
     let bytes = try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
-    return try CNIChain(parsing: bytes, path: path, ports: ports, settings: settings)
+    return try CNIChain(
+      parsing: bytes, path: path, ports: pod?.ports ?? [],
+      bandwidth: pod?.bandwidth ?? PodBandwidth(), settings: settings)
   }
 
   func add() throws(HostFailure) -> NetworkResult {
     var result: NetworkResult?
     for plugin in chain.plugins {
-      let output = try call(plugin, .add, previous: result)
+      let output = try call(plugin, .add, input: plugin.input(previous: result))
       do {
         result = try NetworkResult(decoding: output)
       } catch {
@@ -52,7 +56,7 @@ struct CNIPlugins {
   func delete(_ result: NetworkResult?) throws(HostFailure) {
     for plugin in chain.plugins.reversed() {
       do {
-        _ = try call(plugin, .delete, previous: result)
+        _ = try call(plugin, .delete, input: plugin.input(previous: result))
       } catch {
         // A configuration that failed ADD mostly fails DEL too. Insisting on it would keep the pod
         // from a mended configuration, and from being deleted.
@@ -61,21 +65,53 @@ struct CNIPlugins {
     }
   }
 
-  private func call(
-    _ plugin: CNIChain.Plugin, _ command: CNIChain.Command, previous: NetworkResult?
-  ) throws(HostFailure) -> Bytes {
-    guard let path = Process.find(plugin.type, path: chain.searchPath) else {
+  func check(_ result: NetworkResult) throws(HostFailure) {
+    for plugin in chain.plugins {
+      _ = try call(plugin, .check, input: plugin.input(previous: result))
+    }
+  }
+
+  /// Throws if a plugin is not installed, or reports that it cannot set up pods.
+  func status() throws(HostFailure) {
+    for plugin in chain.plugins {
+      _ = try executable(of: plugin)
+      if chain.allows(.status) { _ = try call(plugin, .status, input: plugin.networkInput()) }
+    }
+  }
+
+  /// Calls GC on every plugin, even if one fails, and returns the errors.
+  func collectGarbage(keeping sandboxIDs: [String]) -> [HostFailure] {
+    chain.plugins.compactMap { plugin -> HostFailure? in
+      do throws(HostFailure) {
+        _ = try call(
+          plugin, .collectGarbage, input: plugin.networkInput(validSandboxIDs: sandboxIDs))
+        return nil
+      } catch {
+        return error
+      }
+    }
+  }
+
+  private func executable(of plugin: CNIChain.Plugin) throws(HostFailure) -> String {
+    let builtIn = plugin.type == CNIRequest.pluginType ? "/proc/self/exe" : nil
+    guard let path = Process.find(plugin.type, path: chain.searchPath) ?? builtIn else {
       throw HostFailure(
         "the CNI plugin \(plugin.type) was not found in \(chain.searchPath): install it, or "
           + "specify its directory with --cni-bin-dir")
     }
-    var program = ProcessSpecification(path)
+    return path
+  }
+
+  private func call(
+    _ plugin: CNIChain.Plugin, _ command: CNIChain.Command, input: Bytes
+  ) throws(HostFailure) -> Bytes {
+    var program = ProcessSpecification(try executable(of: plugin))
     program.environment =
       Machine.environment.filter { !$0.hasPrefix("CNI_") && !$0.hasPrefix("PATH=") }
       + ["PATH=" + ProgramRun.searchPath]
       + chain.environment(command, for: attachment, namespace: namespace)
     let run = try ProgramRun(
-      program, input: plugin.input(previous: previous), patience: Self.patience)
+      program, input: input, patience: command == .status ? Self.statusTimeout : Self.timeout)
     guard run.hasSucceeded else {
       let complaint = CNIChain.complaint(in: run.output) ?? run.complaint
       throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(complaint)")

@@ -1,6 +1,7 @@
 import Base
 import Linux
 import Netlink
+import NodeAgentCore
 
 // Short forms of the requests that the pod network makes in several places.
 
@@ -20,4 +21,16 @@ extension NetlinkSocket {
 extension Files {
   /// Sets a switch under /proc/sys.
   static func switchOn(_ path: String) throws(Errno) { try open(path, .write).write("1") }
+}
+
+/// Runs `body` with a lock on a directory, which applies to other threads and other processes.
+func withDirectoryLock<Value>(
+  _ path: String, exclusive: Bool = true, _ body: () throws(HostFailure) -> Value
+) throws(HostFailure) -> Value {
+  let lock = try trying(to: "open \(path)") { () throws(Errno) in
+    try Files.open(path, [.read, .folder])
+  }
+  defer { extendLifetime(lock) }
+  try trying(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }
+  return try body()
 }

@@ -127,6 +127,7 @@ final class NodeRouter: Sendable {
   /// A pod's packets must fit both the way out and the way to other nodes. Larger ones would depend
   /// on ICMP, which many networks drop.
   private func podMTU() throws(Errno) -> UInt32 {
+    if let mtu = settings.podMTU { return mtu }
     var kernel = try NetlinkSocket(.route)
     let outward = try kernel.outwardMTU()
     guard let address = settings.nodeAddress else { return outward }

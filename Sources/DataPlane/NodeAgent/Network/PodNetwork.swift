@@ -10,13 +10,15 @@ public import NodeAgentCore
 ///
 /// All calls block. They may run for several pods at once, but only one for each pod.
 public final class PodNetwork: Sendable {
-  private let settings: NetworkSettings
+  let settings: NetworkSettings
+  let nodeDirectory: String
   private let router: NodeRouter
   private let resolvers: ResolverLinks
   let bridgeFilter = BridgeFilter()
 
   public init(_ settings: NetworkSettings, nodeFolder: String) {
     self.settings = settings
+    nodeDirectory = nodeFolder
     router = NodeRouter(settings, nodeFolder: nodeFolder)
     resolvers = ResolverLinks(nodeFolder: nodeFolder)
   }
@@ -53,6 +55,16 @@ public final class PodNetwork: Sendable {
     }
   }
 
+  /// Returns a warning if a connected pod has bandwidth annotations that are not enforced.
+  static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodNotice? {
+    guard !spec.bandwidth.isEmpty else { return nil }
+    do {
+      return spec.bandwidthWarning(chain: try PodSandbox(pod).attachment()?.chain)
+    } catch {
+      return spec.bandwidthWarning(chain: nil)
+    }
+  }
+
   /// Undoes whatever was done for the pod, by its records alone.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let folder = PodSandbox(pod)
@@ -81,8 +93,13 @@ public final class PodNetwork: Sendable {
   private func undo(_ attachment: PodAttachment, in folder: PodSandbox) throws(HostFailure) {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
     let namespace = try folder.network(ofSandbox: attachment.sandboxID)
-    try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace)
-      .delete(SmallFile.read(at: folder.formerResultPath, as: NetworkResult.init(decoding:)))
+    let result = try SmallFile.read(at: folder.formerResultPath, as: NetworkResult.init(decoding:))
+    // DEL must not overlap with the pod's CHECK or with GC.
+    try withDirectoryLock(folder.path) { () throws(HostFailure) in
+      try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).delete(result)
+      }
+    }
   }
 
   /// Finds the addresses of a pod that is connected already, and restores rules that it has lost.
@@ -104,7 +121,7 @@ public final class PodNetwork: Sendable {
     let folder = PodSandbox(pod)
     let isDamaged = try folder.attachment() == nil && Files.exists(folder.attachmentPath)
     try detach(pod)
-    let chain = try CNIPlugins.configuredChain(settings, ports: spec.ports)
+    let chain = try CNIPlugins.configuredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
     // `detach` could not tell which link the pod has.
     if isDamaged { try undo(attachment, in: folder) }
@@ -115,7 +132,9 @@ public final class PodNetwork: Sendable {
         try Files.replace(folder.attachmentPath, with: attachment.encoded)
         try Files.syncFolder(pod.path)
       }
-      result = try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
+      result = try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
+      }
       try bridgeFilter.note(chain)
     } else {
       try SmallFile.write(attachment.encoded, at: folder.attachmentPath)
@@ -128,11 +147,11 @@ public final class PodNetwork: Sendable {
 }
 
 extension PodSandbox {
-  fileprivate var attachmentPath: String { path + "/attachment" }
-  fileprivate var resultPath: String { path + "/result" }
+  var attachmentPath: String { path + "/attachment" }
+  var resultPath: String { path + "/result" }
   fileprivate var formerResultPath: String { path + "/result.former" }
 
-  fileprivate func attachment() throws(HostFailure) -> PodAttachment? {
+  func attachment() throws(HostFailure) -> PodAttachment? {
     try SmallFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))
   }
 }

@@ -7,6 +7,7 @@ import NodeAgentCore
 struct VethPair {
   private let hostIndex: UInt32
   private let namespace: String
+  private let podInterface: String
 
   /// Makes the pair and brings the host's end up.
   init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
@@ -15,10 +16,11 @@ struct VethPair {
     try kernel.perform([
       NetworkLink.addVeth(
         named: link.name, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu,
-        peer: PodLink.podEnd, peerNamespace: peerNamespace.rawValue)
+        peer: link.podInterface, peerNamespace: peerNamespace.rawValue)
     ])
     try peerNamespace.close()
     self.namespace = namespace
+    podInterface = link.podInterface
     hostIndex = try kernel.answer(to: NetworkLink.find(named: link.name), NetworkLink.init).index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
@@ -49,11 +51,11 @@ struct VethPair {
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
     if addresses.first(of: .v6) != nil {
       try Namespaces.within(network: namespace) { () throws(Errno) in
-        try IPStack.setIPv6(true, onLink: PodLink.podEnd)
+        try IPStack.setIPv6(true, onLink: podInterface)
       }
     }
     var kernel = try NetlinkSocket.routes(in: namespace)
-    let index = try kernel.answer(to: NetworkLink.find(named: PodLink.podEnd), NetworkLink.init)
+    let index = try kernel.answer(to: NetworkLink.find(named: podInterface), NetworkLink.init)
       .index
     let requests = addresses.flatMap { address in
       let (family, gateway) = (address.family, PodLink.gateway(address.family))

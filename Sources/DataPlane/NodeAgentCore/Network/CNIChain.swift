@@ -8,10 +8,26 @@ public struct CNIChain: Equatable, Sendable {
   public let plugins: [Plugin]
   /// The folders of the plugins' programs, with colons between them.
   public let searchPath: String
+  private let disablesCheck: Bool
+  private let disablesGC: Bool
+
+  static let validAttachmentsKey = "cni.dev/valid-attachments"
 
   public enum Command: String, Sendable {
     case add = "ADD"
     case delete = "DEL"
+    case check = "CHECK"
+    case status = "STATUS"
+    case collectGarbage = "GC"
+
+    /// Whether this version of the specification defines the operation.
+    func exists(in version: String) -> Bool {
+      switch self {
+      case .add, .delete: true
+      case .check: ["0.4.0", "1.0.0", "1.1.0"].contains(version)
+      case .status, .collectGarbage: version == "1.1.0"
+      }
+    }
   }
 
   public struct Plugin: Equatable, Sendable {
@@ -26,8 +42,19 @@ public struct CNIChain: Equatable, Sendable {
       (self.type, configuration) = (type, object)
     }
 
-    /// Writes the plugin's standard input. For ADD `previous` is the answer of the plugin before,
-    /// for DEL that of the whole chain.
+    /// Returns the standard input for STATUS, or for GC if the sandboxes to keep are specified.
+    public func networkInput(validSandboxIDs: [String]? = nil) -> Bytes {
+      var input = configuration
+      input["runtimeConfig"] = nil
+      input[CNIChain.validAttachmentsKey] = validSandboxIDs.map { ids in
+        JSONValue.array(
+          ids.map { ["containerID": .string($0), "ifname": .string(PodLink.podEnd)] })
+      }
+      return Bytes(JSONValue.object(input).text())
+    }
+
+    /// Returns the standard input for an operation on a pod. For ADD, `previous` is the result of
+    /// the preceding plugin. For DEL and CHECK, it is the result of the whole chain.
     public func input(previous: NetworkResult?) -> Bytes {
       var input = configuration
       input["prevResult"] = previous?.json
@@ -49,7 +76,8 @@ public struct CNIChain: Equatable, Sendable {
 
   /// Reads a list of plugins, or a single plugin's configuration. `path` names it in errors.
   public init(
-    parsing bytes: Bytes, path: String, ports: [PortMapping], settings: NetworkSettings
+    parsing bytes: Bytes, path: String, ports: [PortMapping],
+    bandwidth: PodBandwidth = PodBandwidth(), settings: NetworkSettings
   ) throws(HostFailure) {
     let list: JSONValue
     do {
@@ -72,6 +100,11 @@ public struct CNIChain: Equatable, Sendable {
         "cannot set up hostPort: no plugin in \(path) has the portMappings capability; add "
           + "the portmap plugin")
     }
+    if entries.contains(where: { $0["capabilities"]?["bandwidth"] == true }) {
+      offers["bandwidth"] = try bandwidth.capabilityArgument()
+    }
+    disablesCheck = list["disableCheck"] == true || list["disableCheck"] == "true"
+    disablesGC = list["disableGC"] == true || list["disableGC"] == "true"
     plugins = try entries.enumerated().map { index, entry throws(HostFailure) in
       guard var plugin = Plugin(entry) else {
         throw HostFailure(
@@ -86,26 +119,39 @@ public struct CNIChain: Equatable, Sendable {
     searchPath = settings.cniProgramFolders.joined(separator: ":")
   }
 
+  /// Whether a plugin receives the pod's bandwidth limits.
+  var limitsBandwidth: Bool {
+    plugins.contains { $0.configuration["runtimeConfig"]?["bandwidth"] != nil }
+  }
+
+  /// Whether the configuration's version defines the operation, and no setting disables it.
+  public func allows(_ command: Command) -> Bool {
+    command.exists(in: plugins.first?.configuration["cniVersion"]?.string ?? "")
+      && !(command == .check && disablesCheck) && !(command == .collectGarbage && disablesGC)
+  }
+
   /// Returns the highest version that both the list and Keelson know (CNI §1, "Version
   /// considerations"). Where there is none, the plugins judge the list's own.
   private static func version(of list: JSONValue) -> JSONValue? {
     let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
-    let known: [JSONValue] = ["1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
+    let known: [JSONValue] = ["1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
     return known.first(where: offered.contains) ?? list["cniVersion"]
   }
 
-  /// Lists the variables of a call. `namespace` is nil where the pod's network namespace is gone.
+  /// Returns the environment variables of a call. `attachment` is nil for STATUS and GC, and
+  /// `namespace` is nil if the pod's network namespace no longer exists.
   public func environment(
-    _ command: Command, for attachment: PodAttachment, namespace: String?
+    _ command: Command, for attachment: PodAttachment?, namespace: String?
   ) -> [String] {
+    let common = ["CNI_COMMAND=\(command.rawValue)", "CNI_PATH=\(searchPath)"]
+    guard let attachment else { return common }
     let (pod, id) = (attachment.pod, attachment.sandboxID)
     let arguments = [
       "IgnoreUnknown=1", "K8S_POD_NAMESPACE=\(pod.namespace)", "K8S_POD_NAME=\(pod.name)",
       "K8S_POD_INFRA_CONTAINER_ID=\(id)", "K8S_POD_UID=\(pod.uid)",
     ]
-    return [
-      "CNI_COMMAND=\(command.rawValue)", "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")",
-      "CNI_IFNAME=\(PodLink.podEnd)", "CNI_PATH=\(searchPath)",
+    return common + [
+      "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")", "CNI_IFNAME=\(PodLink.podEnd)",
       "CNI_ARGS=" + arguments.joined(separator: ";"),
     ]
   }
@@ -118,11 +164,17 @@ public struct CNIChain: Equatable, Sendable {
   }
 
   var json: JSONValue {
-    ["path": .string(searchPath), "plugins": .array(plugins.map { .object($0.configuration) })]
+    [
+      "path": .string(searchPath), "plugins": .array(plugins.map { .object($0.configuration) }),
+      "disableCheck": .bool(disablesCheck), "disableGC": .bool(disablesGC),
+    ]
   }
 
   init(file: FileReader) throws(PodFileError) {
     searchPath = try file["path"].string()
+    // Earlier releases did not record whether the configuration allows CHECK.
+    disablesCheck = file.value["disableCheck"] != false
+    disablesGC = file.value["disableGC"] == true
     plugins = try file["plugins"].required().list().map { plugin throws(PodFileError) in
       try plugin.read("a plugin") { Plugin($0) }
     }

@@ -15,6 +15,8 @@ public struct NetworkSettings: Hashable, Sendable {
   /// The same addresses for IPv6; nil unless the node has both families.
   public var ipv6: FamilyNetwork?
   public var overlay = Overlay.hostRoutes
+  /// The MTU of new pods; nil to derive it from the host's routes.
+  public var podMTU: UInt32?
   /// It is false where nobody wants network policies, or a CNI plugin enforces them.
   public var enforcesPolicies = true
   /// The folder whose first CNI configuration connects the pods; nil for Keelson's own routes.

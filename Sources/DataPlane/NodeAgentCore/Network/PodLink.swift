@@ -9,6 +9,8 @@ public import Base
 public struct PodLink: Equatable, Sendable {
   /// The name of the host's end.
   public let name: String
+  /// The name of the pod's end.
+  public let podInterface: String
   public let ports: [PortMapping]
 
   public static let podEnd = "eth0"
@@ -24,8 +26,18 @@ public struct PodLink: Equatable, Sendable {
   }
 
   public init(sandboxID: String, ports: [PortMapping]) {
-    name = String((Self.namePrefix + sandboxID).prefix(Self.nameLengthMax))
+    self.init(name: Self.hostName(for: sandboxID), podInterface: Self.podEnd, ports: ports)
+  }
+
+  public init(name: String, podInterface: String, ports: [PortMapping]) {
+    self.name = name
+    self.podInterface = podInterface
     self.ports = ports
+  }
+
+  /// Returns the name of the host's end for an ID that starts with random characters.
+  public static func hostName(for id: String) -> String {
+    String((namePrefix + id).prefix(nameLengthMax))
   }
 
   /// Returns the host's address on every pod's link: 169.254.1.1 or fe80::1.

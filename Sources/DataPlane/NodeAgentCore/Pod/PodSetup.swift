@@ -20,7 +20,9 @@ final class PodSetup: Sendable {
     let spec = PodReader(desired["spec"], path: "spec")
     try ContainerFields.check(pod: spec)
     self.desired = desired
-    sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
+    var sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
+    sandbox.bandwidth = PodBandwidth(annotations: desired["metadata"]?["annotations"])
+    self.sandbox = sandbox
     volumes = try PodVolumes(desired, name: name)
     storage = try StorageLimits(spec)
     resources = try PodResources(spec)

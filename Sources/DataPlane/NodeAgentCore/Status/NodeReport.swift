@@ -17,6 +17,8 @@ public struct NodeReport: Hashable, Sendable {
   public var runtimeHandlers: RuntimeHandlers?
   var pressures: Set<Pressure> = []
   var isShuttingDown = false
+  /// The reason why the CNI plugins cannot set up pods; nil if they can, or are not used.
+  public var networkProblem: String?
   /// When each condition took its present state.
   var transitions: [String: Transition] = [:]
   public var isolation: Isolation
@@ -162,7 +164,7 @@ public struct NodeReport: Hashable, Sendable {
       (Self.containersUnavailable, isolation.containersLack != nil),
     ]
     let shortages = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
-    return [("Ready", !isShuttingDown)] + shortages + own
+    return [("Ready", !isShuttingDown && networkProblem == nil)] + shortages + own
   }
 
   mutating func noteTransitions(at time: WallTime) {
@@ -194,6 +196,11 @@ public struct NodeReport: Hashable, Sendable {
       if type == "Ready", isShuttingDown {
         object["reason"] = "KubeletNotReady"
         object["message"] = "node is shutting down"
+      } else if type == "Ready", let networkProblem {
+        object["reason"] = "KubeletNotReady"
+        object["message"] = .string(
+          "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady "
+            + "message:\(networkProblem)")
       } else if type == Self.limitsUnkept {
         object["reason"] = .string(limitsWords.reason)
         object["message"] = .string(limitsWords.message)

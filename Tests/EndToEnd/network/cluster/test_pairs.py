@@ -187,3 +187,46 @@ class Plugins(Pairs, lab.Case):
         super().populate(node)
         for role in "pod", "endpoint":
             cls.wait(f"{role}-{node}")
+
+
+class Chain(Pairs):
+    """All nodes use the CNI plugins in `plugins`."""
+
+    own_host = True
+
+    @classmethod
+    def setUpClass(cls):
+        lab.need("/usr/lib/cni/bridge", "containernetworking-plugins")
+        directory = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
+        (directory / "pods.conflist").write_text(
+            json.dumps({"cniVersion": cls.version, "name": "pods", "plugins": cls.plugins(str(directory))}))
+        cls.flags = ("--nodes", "3", f"--agent-flag=cni-conf-dir={directory}",
+                     "--agent-flag=cni-bin-dir=/usr/lib/cni")
+        super().setUpClass()
+
+
+@lab.slow(10)
+class KeelsonPlugin(Chain, lab.Case):
+    version = "1.1.0"
+
+    @staticmethod
+    def plugins(directory):
+        return [{"type": "keelson", "dataDir": directory, "capabilities": {"ipRanges": True},
+                 "clusterCIDRs": ["10.244.0.0/16"], "nonMasqueradeCIDRs": ["10.243.0.0/24"]}]
+
+
+@lab.slow(10)
+class BridgeWithARPSuppression(Chain, lab.Case):
+    version = "1.0.0"
+
+    @staticmethod
+    def plugins(directory):
+        return [{"type": "bridge", "isGateway": True, "hairpinMode": True, "capabilities": {"ipRanges": True},
+                 "ipam": {"type": "host-local", "dataDir": directory, "routes": [{"dst": "0.0.0.0/0"}]}},
+                {"type": "keelson", "mode": "arp-suppression", "dataDir": directory}]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # The plugin never removes its bridge.
+        cls.addClassCleanup(cls.nodes["n1"].ip, "link delete cni0")

@@ -179,11 +179,11 @@ class DualStackBridge(TruthTable, lab.Case):
     def setUpClass(cls):
         lab.need("/usr/lib/cni/bridge", "containernetworking-plugins")
         folder = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
-        (folder / "pods.conf").write_text(json.dumps({
-            "cniVersion": "1.0.0", "name": "pods", "type": "bridge", "isGateway": True, "hairpinMode": True,
-            "capabilities": {"ipRanges": True},
+        (folder / "pods.conflist").write_text(json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": [{
+            "type": "bridge", "isGateway": True, "hairpinMode": True, "capabilities": {"ipRanges": True},
             "ipam": {"type": "host-local", "dataDir": str(folder),
-                     "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}]}}))
+                     "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}]}},
+            {"type": "keelson", "mode": "arp-suppression", "dataDir": str(folder)}]}))
         cls.flags = ("--nodes", "3", "--dual-stack", f"--agent-flag=cni-conf-dir={folder}",
                      "--agent-flag=cni-bin-dir=/usr/lib/cni")
         super().setUpClass()

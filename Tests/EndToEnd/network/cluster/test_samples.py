@@ -46,20 +46,27 @@ class NetworkPlugin(lab.Case):
 
     @classmethod
     def setUpClass(cls):
-        lab.need("/usr/lib/cni/ptp", "containernetworking-plugins")
+        lab.need("/usr/lib/cni/bandwidth", "containernetworking-plugins")
         cls.folder = tempfile.mkdtemp(dir=lab.SCRATCH) + "/cni"
         cls.flags = ("--nodes", "2", f"--agent-flag=cni-conf-dir={cls.folder}",
                      "--agent-flag=cni-bin-dir=/usr/lib/cni")
         super().setUpClass()
 
-    def test_a_pod_waits_for_it_and_then_gets_its_network(self):
+    def nodes(self):
+        """Returns the status of each node's Ready condition, and whether it names the directory."""
+        return [(each["status"], self.folder in each["message"]) for node in self.get("", "nodes")["items"]
+                for each in node.get("status", {}).get("conditions", []) if each["type"] == "Ready"]
+
+    def test_nodes_become_ready_and_a_pending_pod_starts(self):
+        lab.until(lambda: self.nodes() == [("False", True)] * 2, lambda: f"NotReady nodes: {self.nodes()}")
         self.create(lab.pod("early", "cat /sys/class/net/eth0/mtu; exec httpd -f -h /www"))
-        lab.until(lambda: any(self.folder in event["message"] for event in self.events("early")),
+        lab.until(lambda: any(event["reason"] == "FailedScheduling" for event in self.events("early")),
                   lambda: self.describe("early"))
         manifest = (SAMPLES / "network-plugin.yaml").read_text()
         self.kubectl("apply", "-f", "-", input=manifest.replace("/etc/keelson/cni", self.folder))
         self.kubectl("rollout", "status", "daemonset/network-plugin")
         self.assertEqual(self.get("network-plugin", "daemonsets")["status"]["numberReady"], 2)
+        lab.until(lambda: self.nodes() == [("True", False)] * 2, lambda: f"Ready nodes: {self.nodes()}")
         self.wait_log("early", "1400")
         address = self.wait("early")["status"]["podIP"]
         lab.until(lambda: fetch(address) == "hello\n", "the pod's page")

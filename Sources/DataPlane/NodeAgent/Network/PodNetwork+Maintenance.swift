@@ -1,0 +1,100 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// The CNI operations STATUS, GC and CHECK. They may run in parallel with any other call.
+extension PodNetwork {
+  struct Maintenance: Sendable {
+    var failures: [HostFailure] = []
+    /// One for each pod that failed CHECK.
+    var warnings: [PodNotice] = []
+  }
+
+  /// The directory whose lock keeps GC (exclusive) apart from ADD and DEL (shared). The nodes of
+  /// `keelson up` share one, because plugins store the state of all these nodes in one place.
+  var lockDirectory: String {
+    let parent = Files.folder(of: nodeDirectory)
+    return parent.split(byte: "/").last == "nodes" ? parent : nodeDirectory
+  }
+
+  /// Returns the reason why the CNI plugins cannot set up a pod, or nil if they can.
+  func readinessProblem() -> String? {
+    do throws(HostFailure) {
+      if let chain = try CNIPlugins.configuredChain(settings) {
+        try CNIPlugins(chain: chain).status()
+      }
+      return nil
+    } catch {
+      return error.message
+    }
+  }
+
+  func maintain() -> Maintenance {
+    var outcome = Maintenance()
+    do throws(HostFailure) {
+      outcome.failures = try collectGarbage()
+    } catch {
+      outcome.failures = [error]
+    }
+    do throws(HostFailure) {
+      for pod in try NodeDirectory(nodeDirectory).pods() {
+        if let warning = check(PodSandbox(pod)) { outcome.warnings.append(warning) }
+      }
+    } catch {
+      outcome.failures.append(error)
+    }
+    return outcome
+  }
+
+  private func collectGarbage() throws(HostFailure) -> [HostFailure] {
+    guard let chain = try CNIPlugins.configuredChain(settings), chain.allows(.collectGarbage)
+    else { return [] }
+    return try withDirectoryLock(lockDirectory) { () throws(HostFailure) in
+      CNIPlugins(chain: chain).collectGarbage(keeping: try attachedSandboxIDs())
+    }
+  }
+
+  private func attachedSandboxIDs() throws(HostFailure) -> [String] {
+    let root = lockDirectory
+    var nodes = [nodeDirectory]
+    if root != nodeDirectory {
+      nodes = try trying(to: "list \(root)") { () throws(Errno) in
+        try Files.list(root).map { root + "/" + $0 }
+      }
+    }
+    var ids: [String] = []
+    for node in nodes {
+      for sandbox in try NodeDirectory(node).pods().map(PodSandbox.init) {
+        if let attachment = try sandbox.attachment() {
+          if attachment.chain != nil { ids.append(attachment.sandboxID) }
+        } else if Files.exists(sandbox.resultPath) {
+          throw HostFailure("skipped GC, because \(sandbox.attachmentPath) is unreadable")
+        }
+      }
+    }
+    return ids.sorted()
+  }
+
+  private func check(_ sandbox: PodSandbox) -> PodNotice? {
+    guard case .success(let attachment?) = Result(catching: { try sandbox.attachment() }),
+      let chain = attachment.chain, chain.allows(.check)
+    else { return nil }
+    do throws(HostFailure) {
+      try withDirectoryLock(sandbox.path) { () throws(HostFailure) in
+        guard try sandbox.attachment() == attachment,
+          let result = try SmallFile.read(
+            at: sandbox.resultPath, as: NetworkResult.init(decoding:)),
+          let namespace = try sandbox.network(ofSandbox: attachment.sandboxID)
+        else { return }
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).check(result)
+      }
+      return nil
+    } catch {
+      // The pod may have been deleted in the meantime.
+      guard Files.exists(sandbox.resultPath) else { return nil }
+      return PodNotice(
+        pod: attachment.pod, fieldPath: "", isWarning: true, reason: "NetworkCheckFailed",
+        message: "\(error.message); if the pod has no connectivity, recreate it")
+    }
+  }
+}
