@@ -159,13 +159,13 @@ let table = [
     "NodeNetwork", "DataPlane", .shell,
     [
       "Base", "Netlink", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport",
-      "StoreClient", "Objects", "NetworkModel", "NodeNetworkCore",
+      "EtcdAPI", "StoreClient", "Objects", "NetworkModel", "NodeNetworkCore",
     ]),
   Row(
     "NodeAgentCore", "DataPlane", .pure,
     [
       "Base", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "PodHistory",
-      "ImageStoreCore",
+      "ImageStoreCore", "NodeNetworkCore",
     ]),
   Row(
     "NodeAgent", "DataPlane", .shell,

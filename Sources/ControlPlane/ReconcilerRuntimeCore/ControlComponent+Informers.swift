@@ -79,7 +79,8 @@ extension ControlComponent {
         key.reportingNode == nil || ReportValidation.isValid(key: change.key)
       else {
         let text = String(decoding: change.key.array.prefix(300), as: UTF8.self)
-        if change.value != nil {
+        // Only the nodes' proxies use WireGuard public keys.
+        if change.value != nil, !change.key.hasPrefix(Bytes("/network/wireguard/")) {
           note("ignoring an unrecognized key in the store", [["key", text]])
         }
         continue

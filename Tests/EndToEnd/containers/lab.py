@@ -406,6 +406,7 @@ def main(arguments, folder=supplies.HERE, make_cluster=Cluster):
     # Tests cannot download anything.
     supplies.containerd()
     supplies.rsyslog()
+    supplies.bird()
     with tempfile.TemporaryDirectory(prefix="keelson-lab-") as SCRATCH:
         # A pod in a user namespace of its own has to reach its root file system.
         os.chmod(SCRATCH, 0o755)

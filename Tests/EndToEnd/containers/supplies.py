@@ -58,6 +58,16 @@ def rsyslog():
     return cached("rsyslog", unpack)
 
 
+def bird():
+    """Returns the directory of Debian's bird and birdc. Installing the package would start a service."""
+    def unpack(directory):
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "bird2"],
+                       cwd=directory, check=True)
+        subprocess.run(["dpkg", "-x", *glob.glob(f"{directory}/*.deb"), directory], check=True)
+
+    return cached("bird", unpack) + "/usr/sbin"
+
+
 def firewalls():
     """Returns a directory with the packages of ufw and firewalld. Installing them would start services."""
     return cached("firewalls", lambda directory: subprocess.run(

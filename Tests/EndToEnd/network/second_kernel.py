@@ -34,6 +34,10 @@ import supplies
 INIT = HERE / "second-kernel-init"
 SECONDS_MAX = 1800
 BOOT_MODULES = ("virtio_pci", "9pnet_virtio", "9p", "overlay")
+# Most of the kernel's package drives hardware, so only these parts are kept.
+KEPT_MODULES = ("net", "lib", "crypto", "arch/x86/crypto", "fs/9p", "fs/netfs", "fs/fscache",
+                "fs/overlayfs", "drivers/virtio", "drivers/net/veth.*", "drivers/net/vxlan",
+                "drivers/net/wireguard")
 # A busy host spoils the calibration of the TSC, and the boot then hangs. The HPET counts real time.
 KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog "
                 "random.trust_cpu=on cryptomgr.notests tsc=unstable clocksource=hpet "
@@ -42,7 +46,7 @@ KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog
 
 def kernel():
     """Returns the folder that holds vmlinux, initrd and lib/modules."""
-    version = hashlib.sha256(INIT.read_bytes()).hexdigest()[:12]
+    version = hashlib.sha256(INIT.read_bytes() + repr(KEPT_MODULES).encode()).hexdigest()[:12]
     return supplies.cached(f"kernel-{version}", lambda folder: fetch(Path(folder)))
 
 
@@ -59,9 +63,7 @@ def fetch(folder):
         (folder / "vmlinux").write_bytes(unpacked(next(tree.glob("boot/vmlinuz-*")).read_bytes()))
         busybox, source = next(tree.glob("**/bin/busybox")), next(tree.glob("**/lib/modules/*"))
         modules = folder / "lib/modules" / source.name
-        # Most of the package drives hardware.
-        for part in ("net", "lib", "crypto", "fs/9p", "fs/netfs", "fs/fscache", "fs/overlayfs",
-                     "drivers/virtio", "drivers/net/veth.*", "drivers/net/vxlan"):
+        for part in KEPT_MODULES:
             for path in list(source.glob(f"kernel/{part}")):
                 os.renames(path, modules / path.relative_to(source))
         subprocess.run([busybox, "depmod", "-b", folder, modules.name], check=True)

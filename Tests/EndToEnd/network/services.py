@@ -1,6 +1,6 @@
 """The black-box suite of `keelson proxy`, the same for both back ends.
 
-    python3 services.py nftables|ipvs [--ipv6] [Class[.test] ...]
+    python3 services.py nftables|ipvs [--ipv6 | --overlay=ipip|wireguard] [Class[.test] ...]
 
 It needs root, and runs in namespaces without a way out, which rig.py describes. The program is
 $KEELSON, or .build/release/keelson.
@@ -15,11 +15,12 @@ import sys
 import unittest
 
 import rules
+from overlays import OverlayProxy
 from rig import (KEELSON, LOOPBACK, NODE_ADDRESS, SECOND_NODE_ADDRESS, TARGET_PORT, TCP, UDP,
                  Proxy, Rig, endpoint, isolation, own, run, service, until)
 
 # These are set before the tests run.
-mode = rig = proxy = untouched = None
+mode = overlay = rig = proxy = untouched = None
 numbers = itertools.count(1)
 
 
@@ -369,7 +370,8 @@ class Upkeep(Case):
 def main():
     global rig, proxy, untouched
     rig, untouched = Rig(), rules.everything()
-    with Proxy(mode, "--sync-period=1s") as proxy:
+    flags = (mode, "--sync-period=1s")
+    with OverlayProxy(overlay, rig.far, *flags) if overlay else Proxy(*flags) as proxy:
         result = unittest.main(argv=sys.argv[1:], exit=False, verbosity=2).result
         if not result.wasSuccessful():
             print(proxy.log.read_text(), file=sys.stderr)
@@ -380,4 +382,6 @@ if __name__ == "__main__":
     if sys.argv[1:2] not in (["nftables"], ["ipvs"]):
         sys.exit(__doc__)
     mode = sys.argv[1]
+    if sys.argv[2:] and sys.argv[2].startswith("--overlay="):
+        overlay = sys.argv.pop(2).removeprefix("--overlay=")
     sys.exit(isolation.run(main))

@@ -21,7 +21,7 @@ import Testing
     }
     let host = RoutePlan.Host(
       entries: first?.additions.map(\.entry) ?? [], addresses: [network.nodeAddress],
-      tunnelIndex: tunnel)
+      tunnelIndex: tunnel, overlay: tunnel == nil ? .hostRoutes : .vxlan)
     return RoutePlan(network, mode: .ipvs, nodes: records, host: host)
   }
 

@@ -4,6 +4,7 @@ import ClusterCore
 import CommandKit
 import Linux
 import NodeAgentCore
+import NodeNetworkCore
 
 extension ClusterTraffic {
   /// Describes the traffic that the cluster needs on this host now.
@@ -23,7 +24,7 @@ extension ClusterTraffic {
     }
     guard let network = plan.activeNetwork(in: directory) else { return }
     interfaces = plan.nodes.isEmpty ? [] : [PodLink.namePrefix + "*"]
-    if !plan.nodes.isEmpty, plan.network.overlay == .vxlan { interfaces.append(Overlay.tunnelName) }
+    if !plan.nodes.isEmpty, let name = plan.network.overlay.deviceName { interfaces.append(name) }
     if network.bridge != nil {
       interfaces.append(BridgeLayout.name)
       peers = [
@@ -31,8 +32,12 @@ extension ClusterTraffic {
           "the nodes on \(BridgeLayout.name)", ranges: [network.nodeRanges[0]],
           interface: BridgeLayout.name,
           tcp: plan.members.map { $0.portForNodes(at: network.hostAddress) },
-          udp: plan.network.overlay == .vxlan ? [Overlay.tunnelPort] : [])
+          udp: plan.network.overlay.udpPorts, acceptsIPIP: plan.network.overlay == .ipip)
       ]
+    }
+    if !plan.nodes.isEmpty {
+      let routers = plan.network.bgp.peers.map { IPRange(only: $0.address) }
+      peers.append(Peers("the BGP peers", ranges: routers, tcp: [BGPSettings.port]))
     }
     for (pods, services) in zip(plan.clusterRanges, plan.serviceRanges) {
       networks.append(Network(pods: pods, services: services, of: plan, hosts: hosts))
@@ -52,7 +57,7 @@ extension ClusterTraffic {
     peers = [
       Peers(
         "the cluster's hosts", ranges: ranges(hosts), tcp: tcp + addOnPorts,
-        udp: plan.network.overlay == .vxlan ? [Overlay.tunnelPort] : [])
+        udp: plan.network.overlay.udpPorts, acceptsIPIP: plan.network.overlay == .ipip)
     ]
     guard own.roles.isServer else { return }
     peers.append(

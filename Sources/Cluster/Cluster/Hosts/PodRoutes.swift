@@ -3,6 +3,7 @@ import ClusterCore
 import CommandKit
 import Linux
 import Netlink
+import NodeNetworkCore
 
 /// The routes to the nodes' pods on a control plane host that has no node role, and so no proxy.
 /// Without an overlay, pods connect to the API server from their own addresses, so its responses

@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
+import Daemons
 import Linux
 import NodeAgentCore
 import NodeNetworkCore
@@ -299,7 +300,7 @@ struct ClusterCommands {
       "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue,
       "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
-    ]
+    ] + BGPFlags.arguments(for: plan.network.bgp)
   }
 
   private func dnsFlags(_ site: Site) -> [String] {

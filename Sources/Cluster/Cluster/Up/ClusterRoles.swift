@@ -19,6 +19,7 @@ enum ClusterRoles {
     [
       prefix("/nodes/{cn}/actual/", .readWrite),
       ["key": "/nodes/{cn}/heartbeat", "access": "readwrite"],
+      ["key": "/network/wireguard/{cn}", "access": "readwrite"],
       prefix("/nodes/{cn}/", .read), prefix("/network/", .read), prefix("/cluster/", .read),
       ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])

@@ -32,16 +32,19 @@ public struct ClusterTraffic: Sendable {
     }
   }
 
-  /// IPv4 clients that may connect to some of the host's ports.
+  /// Clients that may connect to some of the host's ports.
   public struct Peers: Sendable {
     let name: String
     let ranges: [IPRange]
     let interface: String?
     let ports: [FirewallRule.Ports]
+    let acceptsIPIP: Bool
 
     public init(
-      _ name: String, ranges: [IPRange], interface: String? = nil, tcp: [UInt16], udp: [UInt16] = []
+      _ name: String, ranges: [IPRange], interface: String? = nil, tcp: [UInt16],
+      udp: [UInt16] = [], acceptsIPIP: Bool = false
     ) {
+      self.acceptsIPIP = acceptsIPIP
       self.name = name
       self.ranges = ranges
       self.interface = interface
@@ -133,15 +136,18 @@ public struct ClusterTraffic: Sendable {
   }
 
   private static func rules(for peers: Peers) -> [FirewallRule] {
-    peers.ports.flatMap { ports in
-      peers.ranges.flatMap { range in
+    // Nil stands for IP-in-IP, which has no ports.
+    let groups: [FirewallRule.Ports?] = peers.ports.map { $0 } + (peers.acceptsIPIP ? [nil] : [])
+    return groups.flatMap { ports -> [FirewallRule] in
+      let name = ports.map { "\($0.transport) \($0.list)" } ?? "IP-in-IP"
+      return peers.ranges.flatMap { range in
         [
           FirewallRule(
-            chain: .input, family: .v4, interface: peers.interface, source: range, ports: ports,
-            purpose: "\(ports.transport) \(ports.list) from \(peers.name)"),
+            chain: .input, family: range.family, interface: peers.interface, source: range,
+            ports: ports, isIPIP: ports == nil, purpose: "\(name) from \(peers.name)"),
           FirewallRule(
-            chain: .output, family: .v4, interface: peers.interface, destination: range,
-            ports: ports, purpose: outgoingTraffic),
+            chain: .output, family: range.family, interface: peers.interface, destination: range,
+            ports: ports, isIPIP: ports == nil, purpose: outgoingTraffic),
         ]
       }
     }

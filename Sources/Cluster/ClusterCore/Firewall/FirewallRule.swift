@@ -30,6 +30,8 @@ public struct FirewallRule: Hashable, Sendable {
   var source: IPRange?
   var destination: IPRange?
   var ports: Ports?
+  /// Whether the rule matches only IP-in-IP packets (IP protocol 4).
+  var isIPIP = false
   var connection: Connection?
   /// A description of the accepted traffic for users. It is nil for replies.
   public var purpose: String?
@@ -59,6 +61,7 @@ public struct FirewallRule: Hashable, Sendable {
       words.append((chain == .output ? "-o " : "-i ") + interface.replacing(bytes: "*", with: "+"))
     }
     if let ports { words.append("-p \(ports.name) -m multiport --dports \(ports.list)") }
+    if isIPIP { words.append("-p 4") }
     switch connection {
     case .established?: words.append("-m conntrack --ctstate RELATED,ESTABLISHED")
     case .translated(let range)?:
@@ -78,6 +81,7 @@ public struct FirewallRule: Hashable, Sendable {
     if let source { words.append("\(ip) saddr \(source)") }
     if let destination { words.append("\(ip) daddr \(destination)") }
     if let ports { words.append("\(ports.name) dport { \(ports.list) }") }
+    if isIPIP { words.append("meta l4proto 4") }
     switch connection {
     case .established?: words.append("ct state established,related")
     case .translated(let range)?:

@@ -3,6 +3,7 @@ public import CommandKit
 import Linux
 import NodeAgent
 public import NodeAgentCore
+import NodeNetworkCore
 
 /// The flags of `keelson agent`, and the configuration that they spell.
 public struct AgentFlags {
@@ -118,7 +119,8 @@ public struct AgentFlags {
       "service-cidr", .text, default: "\(network.serviceRange)", help: "CIDR range of Service IPs")
     flags.declare(
       "overlay", .text, default: network.overlay.rawValue,
-      help: "overlay network between nodes: none or vxlan; determines the pod MTU and must match "
+      help: "overlay network between nodes: none, vxlan, ipip or wireguard; determines the "
+        + "pod MTU and must match "
         + "the --overlay flag of 'keelson proxy'")
     flags.declare(
       "policy", .text, default: "on", help: "whether this node enforces NetworkPolicies: on or off"
@@ -231,8 +233,8 @@ public struct AgentFlags {
       return range
     }
     network.nodeAddress = IPv4Address(address)
-    guard let overlay = Overlay(rawValue: values.text("overlay")) else {
-      throw BadFlag("--overlay: expected none or vxlan")
+    guard let overlay = OverlayMode(rawValue: values.text("overlay")) else {
+      throw BadFlag("--overlay: expected none, vxlan, ipip or wireguard")
     }
     network.overlay = overlay
     network.enforcesPolicies = try values.enforcesPolicies()

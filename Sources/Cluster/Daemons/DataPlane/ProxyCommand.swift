@@ -17,6 +17,7 @@ extension Command {
         if values.boolean("cleanup") {
           try ProxyKernel.remove()
           try IngressServer.remove()
+          try BGPSpeaker.remove()
         } else {
           try runProxy(values)
         }

@@ -41,7 +41,9 @@ public struct ProxyFlags {
       help: "IPVS scheduling algorithm: one of \(schedulers)")
     flags.declare(
       "overlay", .text, default: "none",
-      help: "overlay network for traffic to pods on other nodes: none (host routes) or vxlan")
+      help: "overlay network for traffic to pods on other nodes: none (host routes), vxlan, "
+        + "ipip or wireguard")
+    BGPFlags.declare(in: &flags)
     flags.declare(
       "pod-routes", .boolean, default: "true",
       help: "add routes to pods on other nodes; set to false if a CNI plugin adds them")
@@ -75,12 +77,14 @@ public struct ProxyFlags {
     settings.mode = try mode()
     settings.scheduler = try scheduler()
     settings.overlay = try overlay()
-    if settings.overlay == .vxlan, settings.networks[0].family == .v6 {
-      throw BadFlag(
-        "--overlay vxlan requires IPv4, but this node has only IPv6; add IPv4 values to "
-          + "--node-ip, --cluster-cidr and --service-cidr, or use --overlay none")
-    }
+    try BGPFlags(values).apply(to: &settings.bgp)
+    try Self.check(settings.overlay, settings.bgp, families: settings.networks.map(\.family))
     settings.routesPods = values.boolean("pod-routes")
+    guard settings.routesPods || settings.overlay != .wireguard else {
+      throw BadFlag(
+        "--overlay wireguard cannot encrypt pod traffic with --pod-routes=false; remove one of "
+          + "the two flags")
+    }
     settings.syncPeriod = values.duration("sync-period")
     guard (.milliseconds(100) ... .seconds(3600)).contains(settings.syncPeriod) else {
       throw BadFlag("--sync-period: expected a duration from 100ms to 1h")
@@ -98,7 +102,28 @@ public struct ProxyFlags {
     try choice("ipvs-scheduler", of: Self.schedulers)
   }
 
-  public func overlay() throws(BadFlag) -> Overlay { try choice("overlay", of: "none, vxlan") }
+  public func overlay() throws(BadFlag) -> OverlayMode {
+    try choice("overlay", of: "none, vxlan, ipip, wireguard")
+  }
+
+  /// Throws if the overlay or a BGP peer does not fit a node's IP families.
+  public static func check(
+    _ overlay: OverlayMode, _ bgp: BGPSettings, families: [IPFamily]
+  ) throws(BadFlag) {
+    if overlay != .hostRoutes, !families.contains(.v4) {
+      throw BadFlag(
+        "--overlay \(overlay.rawValue) requires IPv4, but this node has only IPv6; add IPv4 values "
+          + "to --node-ip, --cluster-cidr and --service-cidr, or use --overlay none")
+    }
+    if overlay == .ipip, families.contains(.v6) {
+      throw BadFlag("--overlay ipip does not support IPv6; for dual-stack, use vxlan or wireguard")
+    }
+    if let peer = bgp.peers.first(where: { !families.contains($0.address.family) }) {
+      throw BadFlag(
+        "--bgp-peer \(peer): the node has no \(peer.address.family) address; specify a peer "
+          + "address in the node's IP family")
+    }
+  }
 
   private func networks() throws(BadFlag) -> [NodeNetwork] {
     guard let addresses = values.addresses("node-ip") else {

@@ -2,6 +2,7 @@ import Base
 import Linux
 import Netlink
 import NodeAgentCore
+import NodeNetworkCore
 
 /// The node's own pod network: it makes the host a router and gives each pod a link, and an
 /// address of each family.

@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import NodeNetworkCore
 
 /// An error response of Keelson's CNI plugin (CNI specification 1.1, section 5).
 public struct CNIError: Error, Equatable, Sendable {
@@ -167,7 +168,7 @@ public struct CNIRequest: Sendable {
         serviceRange: services.first(of: .v6) ?? noServices)
     }
     settings.unmasqueradedRanges = try ranges("nonMasqueradeCIDRs")
-    guard let overlay = (configuration["overlay"] ?? "none").string.flatMap(Overlay.init) else {
+    guard let overlay = (configuration["overlay"] ?? "none").string.flatMap(OverlayMode.init) else {
       throw Self.invalid("overlay", "the value of the proxy's --overlay flag")
     }
     settings.overlay = overlay

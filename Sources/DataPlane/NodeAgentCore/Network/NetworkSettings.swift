@@ -1,4 +1,5 @@
 public import Base
+public import NodeNetworkCore
 
 /// How a node connects its pods and what it tells them about names.
 public struct NetworkSettings: Hashable, Sendable {
@@ -14,7 +15,7 @@ public struct NetworkSettings: Hashable, Sendable {
   public var nodeAddress: IPv4Address?
   /// The same addresses for IPv6; nil unless the node has both families.
   public var ipv6: FamilyNetwork?
-  public var overlay = Overlay.hostRoutes
+  public var overlay = OverlayMode.hostRoutes
   /// The MTU of new pods; nil to derive it from the host's routes.
   public var podMTU: UInt32?
   /// It is false where nobody wants network policies, or a CNI plugin enforces them.

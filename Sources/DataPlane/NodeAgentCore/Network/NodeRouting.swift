@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import NodeNetworkCore
 
 /// The route and the nftables table that a node keeps on its host for one range of pods.
 ///
@@ -33,9 +34,6 @@ public struct NodeRouting: Hashable, Sendable {
   /// and a random port: two pods that raced for the same port would lose a packet.
   public func rules(_ settings: NetworkSettings) -> String {
     let pods = "\"\(PodLink.namePrefix)*\""
-    // A packet that a pod has wrapped by itself could bear any sender's address. The 24 bits
-    // at bit 96 of a UDP packet name its tunnel.
-    let forgery = "udp dport \(Overlay.tunnelPort) @th,96,24 \(Overlay.tunnelIdentifier) drop"
     let (family, ip) = (range.family, range.family.nftName)
     let outside = (settings.families.map(\.clusterRange) + settings.unmasqueradedRanges)
       .filter { $0.family == family }.map { "\(ip) daddr != \($0)" }.joined(separator: " ")
@@ -47,15 +45,49 @@ public struct NodeRouting: Hashable, Sendable {
           iifname != \(pods) accept
           \(family == .v4 ? "ip daddr 127.0.0.0/8 drop" : Self.linkLocalGuard)
           fib saddr . iif oif missing drop
-          \(settings.overlay == .vxlan ? forgery : "")
+          \(Self.encapsulationGuard(settings.overlay))
         }
         chain leaving {
           type nat hook postrouting priority srcnat
           oifname \(pods) accept
-          oifname "\(Overlay.tunnelName)" accept
+          \(settings.overlay.deviceName.map { "oifname \"\($0)\" accept" } ?? "")
           \(ip) saddr \(range) \(outside) masquerade fully-random
         }
-        """)
+        """ + (settings.overlay == .wireguard ? encryptionGuard(settings) : ""))
+  }
+
+  /// Returns a rule that drops packets that a pod has encapsulated itself, because their inner
+  /// source address could be forged.
+  private static func encapsulationGuard(_ overlay: OverlayMode) -> String {
+    switch overlay {
+    case .hostRoutes, .wireguard: ""
+    // The VNI is the 24 bits at bit 96 of the UDP packet.
+    case .vxlan: "udp dport \(OverlayMode.vxlanPort) @th,96,24 \(OverlayMode.vxlanIdentifier) drop"
+    case .ipip: "meta l4proto 4 drop"
+    }
+  }
+
+  /// Returns chains that drop unencrypted pod traffic from and to other hosts. They apply even
+  /// before the proxy has added its routes, and if another route takes precedence.
+  private func encryptionGuard(_ settings: NetworkSettings) -> String {
+    let ip = range.family.nftName
+    let devices = ["lo", PodLink.namePrefix + "*", settings.overlay.deviceName ?? ""]
+    func others(_ key: String) -> String {
+      devices.map { "\(key) != \"\($0)\"" }.joined(separator: " ")
+    }
+    let cluster = settings.families.map(\.clusterRange).first(of: range.family) ?? range
+    return """
+
+      chain unencrypted-in {
+        type filter hook prerouting priority raw
+        \(ip) saddr \(cluster) \(others("iifname")) drop
+        \(ip) daddr \(cluster) \(others("iifname")) drop
+      }
+      chain unencrypted-out {
+        type filter hook postrouting priority filter
+        \(ip) daddr \(cluster) \(others("oifname")) drop
+      }
+      """
   }
 
   public var encoded: Bytes {

@@ -139,13 +139,6 @@ struct HAProxy: Sendable {
   }
 
   private static func awaitReadable(_ descriptor: Int32) throws(Errno) {
-    var epoll = try Epoll()
-    try epoll.add(descriptor, .readable, data: 0)
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    let deadline = Machine.now() + .milliseconds(patienceMilliseconds)
-    while events.isEmpty {
-      guard Machine.now() < deadline else { throw .timedOut }
-      try epoll.wait(milliseconds: patienceMilliseconds, into: &events)
-    }
+    try Epoll.awaitReadable(descriptor, milliseconds: patienceMilliseconds)
   }
 }

@@ -58,7 +58,10 @@ final class FollowedFile {
       throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
     }
     let records = try TableFile.records(in: text)
+    let keys = try WireGuardKey.all(inTable: text)
     version += 1
-    deliver(NetworkBatch(known.replace(with: records), revision: version))
+    var batch = NetworkBatch(known.replace(with: records), revision: version)
+    batch.wireGuardKeys = keys
+    deliver(batch)
   }
 }

@@ -23,7 +23,7 @@ enum WantedWord {
     "log-level": ["debug", "info", "warn", "error"],
     "members": ["1", "3", "5"],
     "host-processes": ["off", "on"],
-    "overlay": ["none", "vxlan"],
+    "overlay": ["none", "vxlan", "ipip", "wireguard"],
     "proxy-mode": ["auto", "ipvs", "nftables"],
     "runtime": ["containers", "process"],
     "write-out": ["simple", "json", "fields", "table", "protobuf"],

@@ -40,6 +40,22 @@ def mtu(place):
     return place.ip("link show eth0")[0]["mtu"]
 
 
+def carry_only_node_addresses(place, node):
+    """Gives a node a network like a cloud's, which carries only node addresses."""
+    with place.entered():
+        Path("/proc/sys/net/ipv4/conf/all/rp_filter").write_text("2")
+        if node != "n1":
+            lab.run("nft", "-f", "-", input="""table ip cloud {
+                chain arriving {
+                    type filter hook prerouting priority -500
+                    iifname != eth0 accept
+                    ip saddr 10.244.0.0/16 drop
+                    ip daddr 10.244.0.0/16 drop
+                    ip frag-off & 0x3fff != 0 drop
+                }
+            }""")
+
+
 class Pairs:
     """Each node has a pod, and a Service with one endpoint. A Service asks by that endpoint."""
 
@@ -132,19 +148,7 @@ class VXLAN(Pairs, lab.Case):
 
     @classmethod
     def populate(cls, node):
-        """Gives the nodes a network like a cloud's, which carries only their own addresses."""
-        with cls.nodes[node].entered():
-            Path("/proc/sys/net/ipv4/conf/all/rp_filter").write_text("2")
-            if node != "n1":
-                lab.run("nft", "-f", "-", input="""table ip cloud {
-                    chain arriving {
-                        type filter hook prerouting priority -500
-                        iifname != eth0 accept
-                        ip saddr 10.244.0.0/16 drop
-                        ip daddr 10.244.0.0/16 drop
-                        ip frag-off & 0x3fff != 0 drop
-                    }
-                }""")
+        carry_only_node_addresses(cls.nodes[node], node)
         super().populate(node)
 
     def test_pods_leave_room_for_the_wrapping(self):

@@ -60,6 +60,29 @@ class Routes(unittest.TestCase):
         proxy.load()
         self.assertEqual(routed_nodes(), ["10.244.1.0/24 via 198.51.100.2"])
 
+    def test_with_bgp_a_node_in_another_subnet_is_reached_through_the_router(self):
+        lab.run(*"ip route add default via 192.0.2.254".split())
+        proxy = self.start("--bgp-peer=192.0.2.254=65000")
+        self.addCleanup(lab.run, lab.KEELSON, "proxy", "--cleanup")
+        self.addCleanup(proxy.kill)
+        proxy.load([rig.node("afar", "203.0.113.1", "10.244.3.0/24")])
+        self.assertEqual(routed_nodes(),
+                         ["10.244.1.0/24 via 198.51.100.2", "10.244.3.0/24 via 192.0.2.254"])
+
+    def test_invalid_bgp_and_overlay_flags_are_refused(self):
+        dual_stack = ("--node-ip=192.0.2.1,fd00::1 --cluster-cidr=10.244.0.0/16,fd00:1::/48 "
+                      "--service-cidr=10.96.0.0/16,fd00:2::/112")
+        for flags, words in {"--bgp-peer=192.0.2.2": "expected IP=AS",
+                             "--bgp-peer=192.0.2.2=1;include": "expected IP=AS",
+                             "--bgp-peer=192.0.2.2=1 --bgp-peer=192.0.2.2=2": "more than once",
+                             "--bgp-peer=fd00::2=1": "the node has no IPv6 address",
+                             "--bgp-as=4294967296": "expected an AS number",
+                             "--overlay=wireguard --pod-routes=false": "cannot encrypt",
+                             f"--overlay=ipip {dual_stack}": "does not support IPv6"}.items():
+            done = lab.run(*rig.Proxy("nftables", *flags.split()).command, check=False)
+            self.assertIn(words, done.stderr)
+            self.assertEqual((done.returncode, routes()), (2, []))
+
     def test_the_tunnel_knows_each_node_and_is_mended(self):
         proxy = self.start("--overlay=vxlan")
         (link,) = json.loads(isolation.output(f"ip -json -details link show {TUNNEL}"))

@@ -92,6 +92,7 @@ struct HostPreflight {
     if plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS {
       problems.append(CommandError("the kernel has no IPVS support", advice: "run modprobe ip_vs"))
     }
+    problems += plan.routingProblems
     // The bridge of a running cluster is a network of the host, so it would count as an overlap.
     if try plan.activeNetwork(in: folder)?.stands() != true,
       let objection = try plan.overlapOnThisHost()
@@ -113,7 +114,8 @@ struct HostPreflight {
     if try kernel.link(named: BridgeLayout.name) != nil {
       lacks.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
-    if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: .v4(peer))?.gateway != nil {
+    let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled
+    if let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append(
         "there is a router between this host and \(peer): "
           + "the cluster must be created with 'keelson init --overlay vxlan'")

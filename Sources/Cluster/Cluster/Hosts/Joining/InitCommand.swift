@@ -93,6 +93,7 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
   membership.apiNames = wishes.apiNames ?? []
   plan.place(membership)
   try BalancerFlags.checkPool(of: plan)
+  try plan.checkRoutingFamilies()
   return plan
 }
 

@@ -105,20 +105,22 @@ struct ClusterNetwork {
     try bridge?.restoreWayOut(sparing: podRanges + serviceRanges) == true
   }
 
-  /// Ends the haproxy of each site, whose proxy must have ended.
-  private func endIngress() throws {
+  /// Stops haproxy and BIRD in each network namespace. The proxies must have exited.
+  private func stopDaemons() throws {
     for pin in sites.compactMap(\.namespace) where Mounts.isMountPoint(pin) {
       try Namespaces.within(network: pin, IngressServer.remove)
+      try Namespaces.within(network: pin) { Result(catching: BGPSpeaker.remove) }.get()
     }
     // Another cluster may have got the host's network since this one ran.
     if try bridge == nil || stands() && bridge?.owner() != .anotherCluster {
       try IngressServer.remove()
+      try BGPSpeaker.remove()
     }
   }
 
   /// Removes it with all that its proxies have made, none of which may run.
   func remove() throws {
-    try endIngress()
+    try stopDaemons()
     guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
     if try stands(), try bridge.owner() != .anotherCluster {
       // The rules and routes of the other sites end with their namespaces.

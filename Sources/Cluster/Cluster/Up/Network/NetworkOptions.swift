@@ -5,7 +5,8 @@ import NodeNetworkCore
 
 /// The flags of `up` that shape the network. Nil leaves a thing as it is, or at its default.
 struct NetworkOptions {
-  let overlay: Overlay?
+  let overlay: OverlayMode?
+  let bgp: BGPFlags
   /// The inner nil stands for `auto`.
   let proxyMode: ProxyMode??
   let scheduler: IPVSScheduler?
@@ -15,7 +16,9 @@ struct NetworkOptions {
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "overlay", .text,
-      help: "encapsulation of pod traffic between nodes: none or vxlan (default none)")
+      help: "encapsulation of pod traffic between nodes: none, vxlan, ipip, or wireguard to "
+        + "encrypt it (default none)")
+    BGPFlags.declare(in: &flags)
     flags.declare(
       "proxy-mode", .text,
       help: "Service proxy mode: ipvs, nftables or auto; auto uses IPVS if the kernel "
@@ -31,6 +34,7 @@ struct NetworkOptions {
   init(_ values: FlagValues) throws(BadFlag) {
     let proxy = ProxyFlags(values: values)
     overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
+    bgp = try BGPFlags(values)
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
     enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
@@ -39,6 +43,7 @@ struct NetworkOptions {
 
   func apply(to plan: inout NetworkPlan) {
     if let overlay { plan.overlay = overlay }
+    bgp.apply(to: &plan.bgp)
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }
     if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }

@@ -13,7 +13,8 @@ struct NetworkPlan: Hashable, Sendable {
   var nodeRange = IPv4Range(IPv4Address(bits: 0x0AF3_0000), prefixLength: 24)
   /// Nil for a cluster that has IPv4 alone.
   var ipv6: IPv6Plan?
-  var overlay = Overlay.hostRoutes
+  var overlay = OverlayMode.hostRoutes
+  var bgp = BGPSettings()
   /// Nil leaves the choice to each proxy.
   var proxyMode: ProxyMode?
   var scheduler = IPVSScheduler.wrr
@@ -31,7 +32,7 @@ struct NetworkPlan: Hashable, Sendable {
     guard let isOn = json["isOn"]?.bool,
       let range = json["nodeCIDR"]?.string.flatMap({ IPv4Range($0) }),
       range.prefixLength <= Self.prefixLengthMax,
-      let overlay = json["overlay"]?.string.flatMap(Overlay.init(rawValue:)),
+      let overlay = json["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
       let scheduler = json["ipvsScheduler"]?.string.flatMap(IPVSScheduler.init(rawValue:))
     else { return nil }
     self.isOn = isOn
@@ -42,6 +43,14 @@ struct NetworkPlan: Hashable, Sendable {
       self.ipv6 = ipv6
     }
     self.overlay = overlay
+    if let stored = json["bgp"] {
+      let texts = stored["peers"]?.array ?? []
+      bgp.peers = texts.compactMap { $0.string.flatMap { BGPPeer($0) } }
+      guard bgp.peers.count == texts.count,
+        let number = stored["as"]?.int64.flatMap({ BGPSettings.asNumber("\($0)") })
+      else { return nil }
+      bgp.asNumber = number
+    }
     proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
     self.scheduler = scheduler
     enforcesPolicies = json["policy"] != false
@@ -58,6 +67,14 @@ struct NetworkPlan: Hashable, Sendable {
       "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
       "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
       "policy": .bool(enforcesPolicies), "firewallRules": .bool(addsFirewallRules),
+      "bgp": bgpJSON,
+    ]
+  }
+
+  private var bgpJSON: JSONValue {
+    [
+      "as": .number(JSONNumber(Int64(bgp.asNumber))),
+      "peers": .array(bgp.peers.map { .string($0.description) }),
     ]
   }
 }

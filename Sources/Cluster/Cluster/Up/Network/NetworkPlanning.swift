@@ -23,19 +23,20 @@ struct NetworkPlanning {
   func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
     wishes.network.apply(to: &plan.network)
     try BalancerFlags.checkPool(of: plan)
+    try plan.checkRoutingFamilies()
     guard plan.membership == nil else {
-      try checkProxyMode(of: plan)
+      try checkProxySettings(of: plan)
       return try record(plan)
     }
     if let earlier, try earlier.activeNetwork(in: folder)?.stands() == true {
       try checkChanges(from: earlier, to: plan)
-      try checkProxyMode(of: plan)
+      try checkProxySettings(of: plan)
       try record(plan)
       return try make(plan)
     }
     plan.network.isOn = false
     if let lack = try lack(of: &plan) { return try goWithout(plan, since: lack, record) }
-    try checkProxyMode(of: plan)
+    try checkProxySettings(of: plan)
     var connected = plan
     connected.network.isOn = true
     connected.network.hostNodeCount =
@@ -77,8 +78,9 @@ struct NetworkPlanning {
     }
   }
 
-  /// A proxy that refuses its mode would only be started again and again.
-  private func checkProxyMode(of plan: ClusterPlan) throws {
+  /// Throws if this host does not support the proxy's settings, so that the proxy would fail.
+  private func checkProxySettings(of plan: ClusterPlan) throws {
+    if let problem = plan.routingProblems.first { throw problem }
     guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
     throw CommandError(
       "cannot use the ipvs proxy mode: the kernel has no IPVS support",

@@ -2,6 +2,7 @@ import Base
 import EventLoop
 import Linux
 import NetworkModel
+import NodeNetworkCore
 
 /// The proxies and name servers of a cluster, as seen now.
 struct NetworkStatus {
@@ -18,7 +19,7 @@ struct NetworkStatus {
 
   /// `reports` holds those of the proxies by their nodes.
   init(
-    _ network: ClusterNetwork, overlay: Overlay, reports: [String: ProxyReport],
+    _ network: ClusterNetwork, overlay: OverlayMode, reports: [String: ProxyReport],
     processes: ClusterProcesses, loop: EventLoop
   ) async throws {
     summary = "\(network.summary), overlay \(overlay.rawValue)"

@@ -1,7 +1,7 @@
 import Base
 import Linux
 import Netlink
-import NodeNetworkCore
+public import NodeNetworkCore
 
 /// Carries out `KernelOrder`s in this network namespace: for each family its routes, one back end
 /// and tracked flows.
@@ -15,6 +15,7 @@ public final class ProxyKernel {
   private let stacks: [Stack]
   /// It stays open, because closing such a socket waits for nftables to free what was deleted.
   private var conntrack: NetlinkSocket
+  private let wireGuard: WireGuardSocket?
   private var mayHoldLeftovers = true
 
   /// The part of the kernel that carries one family.
@@ -25,8 +26,7 @@ public final class ProxyKernel {
 
     init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
       family = network.family
-      routes = try ClusterRoutes(
-        network, mode: mode, overlay: settings.overlay, routesPods: settings.routesPods)
+      routes = try ClusterRoutes(network, mode: mode, settings)
       switch mode {
       case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
       case .nftables: backend = try NFTablesBackend(network)
@@ -48,6 +48,12 @@ public final class ProxyKernel {
   }
 
   init(_ settings: ProxySettings) throws(ProxyFailure) {
+    if settings.routesPods, let failure = Self.missingSupport(for: settings.overlay) {
+      throw failure
+    }
+    wireGuard = try trying(to: "open a WireGuard netlink socket") {
+      settings.overlay == .wireguard ? try WireGuardSocket() : nil
+    }
     lock = try NamespaceLock()
     let mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
     self.mode = mode
@@ -58,6 +64,29 @@ public final class ProxyKernel {
   }
 
   public static var hasIPVS: Bool { IPVSBackend.isAvailable }
+
+  /// Nil without WireGuard, and before the first sync.
+  var wireGuardKey: WireGuardKey? { wireGuard?.publicKey }
+
+  /// Loads the overlay's kernel module. Returns an error if the kernel does not have the module.
+  public static func missingSupport(for overlay: OverlayMode) -> ProxyFailure? {
+    do throws(Errno) {
+      switch overlay {
+      case .hostRoutes, .vxlan: break
+      case .wireguard: _ = try WireGuardSocket()
+      case .ipip:
+        var socket = try NetlinkSocket(.route)
+        try socket.perform([Tunnel.ipipProbe])
+      }
+      return nil
+    } catch {
+      guard error == .notFound || error == .notSupported else { return nil }
+      let name = overlay.rawValue
+      return ProxyFailure(
+        "--overlay \(name) requires the kernel module \(name), which is not available; "
+          + "run 'modprobe \(name)', or install a kernel that has the module")
+    }
+  }
 
   /// Removes all that proxies of either mode have left in this namespace. None may be running.
   public static func remove() throws(ProxyFailure) {
@@ -74,8 +103,12 @@ public final class ProxyKernel {
         outcome.differences += try stack.routes.synchronize(nodes: nodes)
       }
     }
+    if let wireGuard, order.nodes != nil {
+      outcome.differences += try wireGuard.synchronize(
+        peers: stacks.flatMap(\.routes.peers), keys: order.wireGuardKeys)
+    }
     try removeLeftovers()
-    outcome.problems = stacks.flatMap(\.routes.problems)
+    outcome.problems = stacks.flatMap(\.routes.problems) + (wireGuard?.problems ?? [])
     outcome.drainDue = stacks.compactMap(\.backend.nextDue).min()
     if case .check = order.services, outcome.differences == 0 { return outcome }
     do throws(Errno) {

@@ -23,6 +23,8 @@ public final class ProxyProcess {
   private let balancer: BalancerProcess
   private let feed: NetworkFeed
   private let ingress: IngressServer?
+  private let bgp: BGPSpeaker?
+  private let keyPublisher: WireGuardKeyPublisher?
   private var addresses: HostAddresses?
   private var onStopped: (() -> Void)?
   private var hasTunedConntrack = false
@@ -53,7 +55,16 @@ public final class ProxyProcess {
     balancer = BalancerProcess(node: settings.node, client: client, loop: loop, logger: logger) {
       host.core.obstacle == nil
     }
+    // An earlier proxy may have left BIRD running.
+    if !settings.bgp.isEnabled { try BGPSpeaker.remove() }
+    let bgp = settings.bgp.isEnabled ? try BGPSpeaker(settings, loop: loop) : nil
+    let keyPublisher =
+      settings.overlay == .wireguard
+      ? client.map { WireGuardKeyPublisher(node: settings.node, client: $0, logger: logger) } : nil
+    (self.bgp, self.keyPublisher) = (bgp, keyPublisher)
     feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
+      bgp?.take($0)
+      keyPublisher?.take($0)
       host.take(.batch($0))
       ingress?.take($0)
       balancer.take($0)
@@ -80,6 +91,8 @@ public final class ProxyProcess {
     onStopped = body
     feed.close()
     ingress?.close()
+    bgp?.close()
+    keyPublisher?.close()
     addresses?.close()
     host.take(.stop)
   }
@@ -104,6 +117,7 @@ public final class ProxyProcess {
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)
       balancer.beginAnnouncing()
+      bgp?.advertise()
     case .store(let effect): caller?.perform(effect)
     case .wake(let due): host.wake(at: due)
     case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
@@ -117,7 +131,10 @@ public final class ProxyProcess {
   private func write(_ order: KernelOrder) {
     let begun = Machine.now()
     do {
-      host.take(.written(try kernel.carryOut(order, now: begun)))
+      var outcome = try kernel.carryOut(order, now: begun)
+      outcome.problems += bgp?.problems ?? []
+      if let key = kernel.wireGuardKey { keyPublisher?.publish(key) }
+      host.take(.written(outcome))
       metrics.writeSeconds.observe(Machine.now() - begun)
       lastWriteTime = Machine.wallTime()
       metrics.lastWrite.set(lastWriteTime.milliseconds / 1000)

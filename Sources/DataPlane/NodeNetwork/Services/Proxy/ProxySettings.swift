@@ -1,4 +1,4 @@
-public import Base
+import Base
 public import NodeNetworkCore
 
 /// The choices that a proxy is started with.
@@ -9,7 +9,8 @@ public struct ProxySettings: Sendable {
   /// Nil chooses IPVS where the kernel has it, and else nftables.
   public var mode: ProxyMode?
   public var scheduler = IPVSScheduler.wrr
-  public var overlay = Overlay.hostRoutes
+  public var overlay = OverlayMode.hostRoutes
+  public var bgp = BGPSettings()
   /// This is false where a CNI plugin routes to the pods of other nodes.
   public var routesPods = true
   /// The time between two checks for drift.

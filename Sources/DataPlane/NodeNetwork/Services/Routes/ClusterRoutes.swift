@@ -8,39 +8,57 @@ import NodeNetworkCore
 final class ClusterRoutes {
   /// A sentence for each node whose pods were left without a route by the last `synchronize`.
   private(set) var problems: [String] = []
+  /// The nodes that the last `synchronize` has routed.
+  private(set) var peers: [Peer] = []
   private let network: NodeNetwork
   private let mode: ProxyMode
-  /// Nil where somebody else routes between the nodes' pods.
-  private let overlay: Overlay?
+  /// Nil if a CNI plugin routes between the nodes' pods.
+  private let overlay: OverlayMode?
+  /// Whether routers between the nodes learn the pod ranges by BGP.
+  private let usesRouters: Bool
   private var kernel: NetlinkSocket
 
   /// Changes nothing, and fails if the addresses do not fit each other or this host.
-  init(
-    _ network: NodeNetwork, mode: ProxyMode, overlay: Overlay, routesPods: Bool
-  ) throws(ProxyFailure) {
+  init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
     self.network = network
     self.mode = mode
-    self.overlay = routesPods ? overlay : nil
+    overlay = settings.routesPods ? settings.overlay : nil
+    usesRouters =
+      settings.overlay == .hostRoutes
+      && settings.bgp.peers.contains { $0.address.family == network.family }
     kernel = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
     try checkAddresses()
   }
 
-  /// Writes what differs, and returns the number of differences that it has mended.
+  /// Writes what differs, and returns the number of differences.
   func synchronize(nodes: [String: NodeRecord]) throws(ProxyFailure) -> Int {
     let family = network.family
     var differences = 0
     // Even a node without pods passes the traffic of its node ports on.
     if try trying(to: "enable IP forwarding", { try IPStack.forward(family) }) { differences += 1 }
-    if try trying(to: "set up the device \(Overlay.tunnelName)", mendTunnel) { differences += 1 }
-    let host = try trying(to: "read the host's routes") {
-      let tunnel = try kernel.link(named: Overlay.tunnelName)?.index
+    let device = overlay?.deviceName
+    if try trying(to: device.map { "set up the device \($0)" } ?? "remove a tunnel", updateTunnel) {
+      differences += 1
+    }
+    var host = try trying(to: "read the host's routes") {
+      let tunnel = try device.flatMap { try kernel.link(named: $0)?.index }
+      // Host routes must never replace a missing tunnel.
+      guard device == nil || tunnel != nil else { throw Errno.noDevice }
       return RoutePlan.Host(
-        entries: try kernel.ownEntries(family, tunnelIndex: tunnel),
-        addresses: Set(try kernel.addresses(family).map(\.address)), tunnelIndex: tunnel)
+        entries: try kernel.ownEntries(family, tunnelIndex: overlay == .vxlan ? tunnel : nil),
+        addresses: Set(try kernel.addresses(family).map(\.address)), tunnelIndex: tunnel,
+        overlay: overlay ?? .hostRoutes)
+    }
+    if usesRouters {
+      for address in nodes.values.compactMap({ $0.addresses.first(of: family) }) {
+        // A link-local next hop would also need its device.
+        let gateway = kernel.route(to: address)?.gateway
+        host.routers[address] = gateway?.isUnicast == true ? gateway : nil
+      }
     }
     let plan = RoutePlan(network, mode: mode, nodes: overlay == nil ? nil : nodes, host: host)
     try trying(to: "remove stale routes") { try kernel.delete(plan.deletions) }
-    problems = plan.problems
+    (peers, problems) = (plan.peers, plan.problems)
     for addition in plan.additions where try add(addition) { differences += 1 }
     return differences + plan.deletions.count
   }
@@ -49,9 +67,7 @@ final class ClusterRoutes {
   static func remove(_ family: IPFamily) throws(ProxyFailure) {
     try trying(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
-      if family == .v4, try kernel.link(named: Overlay.tunnelName) != nil {
-        try kernel.perform([NetworkLink.delete(named: Overlay.tunnelName)])
-      }
+      if family == .v4 { _ = try kernel.deleteTunnels(except: nil) }
       let entries = try kernel.ownEntries(family, tunnelIndex: nil)
       try kernel.delete(entries)
     }
@@ -74,21 +90,20 @@ final class ClusterRoutes {
     }
   }
 
-  /// Makes the tunnel's device anew, or removes it. Returns whether there was anything to do.
-  private func mendTunnel() throws -> Bool {
+  /// Creates, replaces or deletes tunnel devices. Returns whether anything changed.
+  private func updateTunnel() throws -> Bool {
     guard let address = network.nodeAddress.ipv4 else { return false }
-    let name = Overlay.tunnelName
-    let wanted =
-      overlay == .vxlan
-      ? Tunnel(nodeAddress: address, linkMTU: try kernel.mtu(at: .v4(address))) : nil
-    let present = try kernel.link(named: name)
-    if let present {
-      if wanted?.matches(present) == true { return false }
+    let hasDeleted = try kernel.deleteTunnels(except: overlay)
+    guard let overlay, overlay != .hostRoutes,
+      let wanted = Tunnel(overlay, nodeAddress: address, linkMTU: try kernel.mtu(at: .v4(address)))
+    else { return hasDeleted }
+    let name = wanted.name
+    if let present = try kernel.link(named: name) {
+      if wanted.matches(present) { return hasDeleted }
       try kernel.perform([NetworkLink.delete(named: name)])
     }
-    guard let wanted else { return present != nil }
     try kernel.perform([wanted.addition])
-    // Another node's port is asked beside the tunnel, but its pod answers through it.
+    // A request to another node's port bypasses the tunnel, but the pod responds through it.
     try Files.open("/proc/sys/net/ipv4/conf/\(name)/rp_filter", .write).write("2")
     let link = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init)
     try kernel.perform(wanted.completion(index: link.index))
@@ -104,7 +119,7 @@ final class ClusterRoutes {
       let failure = "cannot add \(addition.entry): \(error)"
       guard let node = addition.node else { throw ProxyFailure(failure) }
       let isFar = error == .networkUnreachable || error == .hostUnreachable
-      let advice = isFar ? "; nodes on different subnets require --overlay vxlan" : ""
+      let advice = isFar ? "; nodes on different subnets require --overlay vxlan or BGP" : ""
       problems.append("no route to the pods of node \(node): \(failure)\(advice)")
       return false
     }
@@ -112,6 +127,17 @@ final class ClusterRoutes {
 }
 
 extension NetlinkSocket {
+  /// Deletes the devices of all other overlays. Returns whether there were any.
+  fileprivate mutating func deleteTunnels(except kept: OverlayMode?) throws(Errno) -> Bool {
+    var hasDeleted = false
+    for name in OverlayMode.allCases.filter({ $0 != kept }).compactMap(\.deviceName)
+    where try link(named: name) != nil {
+      try perform([NetworkLink.delete(named: name)])
+      hasDeleted = true
+    }
+    return hasDeleted
+  }
+
   fileprivate mutating func ownEntries(_ family: IPFamily, tunnelIndex: UInt32?) throws(Errno)
     -> [RoutingEntry]
   {

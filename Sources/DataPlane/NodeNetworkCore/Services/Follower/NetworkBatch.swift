@@ -11,6 +11,8 @@ public struct NetworkBatch: Hashable, Sendable {
   public var wantsAcknowledgement: Bool
   /// All records of load balancers' addresses, if one of them has changed.
   public var balancers: [IPAddress: BalancerRecord]?
+  /// The WireGuard public keys of all nodes, if one of them has changed.
+  public var wireGuardKeys: [String: WireGuardKey]?
 
   public init(_ changes: [NetworkChange], revision: Int64, wantsAcknowledgement: Bool = false) {
     self.changes = changes

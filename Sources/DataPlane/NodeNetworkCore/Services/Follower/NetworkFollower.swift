@@ -11,6 +11,7 @@ public struct NetworkFollower: Core, Sendable {
   private var feed: PrefixFeed
   private var known = KnownRecords()
   private var balancers: [IPAddress: BalancerRecord] = [:]
+  private var wireGuardKeys: [String: WireGuardKey] = [:]
 
   public enum Event: CoreEvent, Sendable {
     case start
@@ -45,14 +46,17 @@ public struct NetworkFollower: Core, Sendable {
     case .listed(let values):
       let formerBalancers = balancers
       balancers = [:]
+      let formerKeys = exchange(&wireGuardKeys, with: [:])
       var batch = decode(values, &effects)
       batch.changes = known.replace(with: batch.changes)
       batch.balancers = balancers == formerBalancers ? nil : balancers
+      batch.wireGuardKeys = wireGuardKeys == formerKeys ? nil : wireGuardKeys
       effects.append(.deliver(batch))
     case .changed(let changes):
       let batch = decode(changes, &effects)
       for change in batch.changes { known.take(change) }
-      if !batch.changes.isEmpty || batch.wantsAcknowledgement || batch.balancers != nil {
+      let hasOtherChanges = batch.balancers != nil || batch.wireGuardKeys != nil
+      if !batch.changes.isEmpty || batch.wantsAcknowledgement || hasOtherChanges {
         effects.append(.deliver(batch))
       }
     case .paused(let status):
@@ -71,16 +75,21 @@ public struct NetworkFollower: Core, Sendable {
   {
     var batch = NetworkBatch([], revision: feed.informer.revision)
     batch.changes.reserveCapacity(changes.count)
+    var hasKeyChanges = false
     for change in changes {
       if let key = NetworkKey(change.key) {
         batch.changes.append(Self.decode(change.value?.value, at: key, &effects))
       } else if let address = BalancerRecord.address(in: change.key) {
         balancers[address] = change.value.flatMap { BalancerRecord(value: $0.value) }
         batch.balancers = balancers
+      } else if let node = WireGuardKey.node(in: change.key) {
+        wireGuardKeys[node] = change.value.flatMap { WireGuardKey($0.value.text) }
+        hasKeyChanges = true
       } else if change.value != nil, change.key.hasPrefix(DrainKey.prefix) {
         batch.wantsAcknowledgement = true
       }
     }
+    if hasKeyChanges { batch.wireGuardKeys = wireGuardKeys }
     return batch
   }
 

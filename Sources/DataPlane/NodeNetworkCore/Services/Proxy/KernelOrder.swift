@@ -8,6 +8,8 @@ public struct KernelOrder: Sendable {
   public let nodes: [String: NodeRecord]?
   /// The flows to delete once the rules stand. Sooner, an old rule could bring them back.
   public let staleFlows: StaleFlows?
+  /// The WireGuard public keys of `nodes`.
+  public var wireGuardKeys: [String: WireGuardKey] = [:]
 
   public enum Services: Equatable, Sendable {
     /// Write these changes, and end the drains that are due.

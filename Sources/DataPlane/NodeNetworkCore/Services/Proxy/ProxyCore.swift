@@ -14,6 +14,7 @@ public struct ProxyCore: Core, Sendable {
   private let configuration: Configuration
   private var table: NodeTable
   private var nodes: [String: NodeRecord] = [:]
+  private var wireGuardKeys: [String: WireGuardKey] = [:]
   private var kernel = Kernel.unlisted
   private var backlog = Backlog()
   private var underWay: (news: Backlog, findsDrift: Bool)?
@@ -151,6 +152,9 @@ public struct ProxyCore: Core, Sendable {
       nodes[name] = record
       backlog.hasNodeChanges = true
     }
+    if let keys = batch.wireGuardKeys, exchange(&wireGuardKeys, with: keys) != keys {
+      backlog.hasNodeChanges = true
+    }
     backlog.revision = batch.revision
     if batch.wantsAcknowledgement { backlog.wantsAcknowledgement = true }
   }
@@ -231,7 +235,8 @@ public struct ProxyCore: Core, Sendable {
     underWay = (news, findsDrift)
     let flows = StaleFlows(
       rows: table.rows, suspects: news.suspects, networks: configuration.networks)
-    return KernelOrder(services: work, nodes: nodes, staleFlows: flows)
+    return KernelOrder(
+      services: work, nodes: nodes, staleFlows: flows, wireGuardKeys: wireGuardKeys)
   }
 
   private mutating func orderChanges() -> KernelOrder {
@@ -241,7 +246,7 @@ public struct ProxyCore: Core, Sendable {
     return KernelOrder(
       services: .apply(news.changes.filter { $0.old != $0.new }),
       nodes: news.hasNodeChanges ? nodes : nil,
-      staleFlows: news.suspects.isEmpty ? nil : flows)
+      staleFlows: news.suspects.isEmpty ? nil : flows, wireGuardKeys: wireGuardKeys)
   }
 }
 

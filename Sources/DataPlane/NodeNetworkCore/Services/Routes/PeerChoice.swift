@@ -2,7 +2,7 @@ import Base
 import NetworkModel
 
 /// Another node, to whose pods this one routes.
-struct Peer: Equatable, Sendable {
+public struct Peer: Equatable, Sendable {
   let name: String
   let address: IPAddress
   let podRange: IPRange

@@ -7,17 +7,21 @@ public import NetworkModel
 ///     unreachable 10.96.0.0/16, 10.244.0.0/16    nothing leaves by the default gateway
 ///     local 10.96.0.0/16 dev lo                  IPVS sees only packets for the host
 ///     10.96.0.0/16 dev lo, local 10.96.0.10      nftables sees only packets that have a route
-///     10.244.1.0/24 via NODE                     for each other node; with VXLAN on the tunnel
+///     10.244.1.0/24 via NODE                     for each other node, on the tunnel if any
 ///
-/// With VXLAN a table of its own also leads the pods' packets for other nodes into the tunnel. So
-/// an answer takes the way of its question, and the network below never sees a pod's address.
+/// With an overlay, a separate table also routes packets from pods to other nodes' addresses into
+/// the tunnel. A response then takes the path of its request, and the underlying network never
+/// sees a pod IP.
 public struct RoutePlan: Sendable {
   /// These go first, because the kernel might take a new route for one that is to be deleted.
   public private(set) var deletions: [RoutingEntry] = []
   public private(set) var additions: [Addition] = []
   /// A sentence for each node that gets no route.
   public private(set) var problems: [String] = []
+  /// The nodes that get a route.
+  public private(set) var peers: [Peer] = []
   private let network: NodeNetwork
+  private let host: Host
   private let present: Set<RoutingEntry>
   private var wanted: Set<RoutingEntry> = []
 
@@ -32,9 +36,16 @@ public struct RoutePlan: Sendable {
     let entries: [RoutingEntry]
     let addresses: Set<IPAddress>
     let tunnelIndex: UInt32?
+    let overlay: OverlayMode
+    /// The next hop to each node address in another subnet, if routers learn the pod ranges by BGP.
+    public var routers: [IPAddress: IPAddress] = [:]
 
-    /// Without a tunnel, pods are reached by host routes.
-    public init(entries: [RoutingEntry], addresses: Set<IPAddress>, tunnelIndex: UInt32?) {
+    /// `tunnelIndex` is the device of `overlay`. Without it, pods are reached by host routes.
+    public init(
+      entries: [RoutingEntry], addresses: Set<IPAddress>, tunnelIndex: UInt32?,
+      overlay: OverlayMode = .vxlan
+    ) {
+      self.overlay = overlay
       self.entries = entries
       self.addresses = addresses
       self.tunnelIndex = tunnelIndex
@@ -47,16 +58,18 @@ public struct RoutePlan: Sendable {
   /// `nodes` is nil where somebody else routes between the nodes' pods.
   public init(_ network: NodeNetwork, mode: ProxyMode, nodes: [String: NodeRecord]?, host: Host) {
     self.network = network
+    self.host = host
     present = Set(host.entries)
-    wantDeadEnd(network.serviceRange)
-    if nodes != nil { wantDeadEnd(network.clusterRange) }
+    wantUnreachable(network.serviceRange)
+    if nodes != nil { wantUnreachable(network.clusterRange) }
     wantServices(mode)
-    if let nodes { wantPods(of: nodes, on: host) }
+    if let nodes { wantPods(of: nodes) }
     deletions = host.entries.filter { !wanted.contains($0) }
   }
 
-  private mutating func wantDeadEnd(_ range: IPRange) {
+  private mutating func wantUnreachable(_ range: IPRange, table: UInt8? = nil) {
     var route = route(to: range, linkIndex: nil)
+    if let table { route.table = table }
     (route.kind, route.metric, route.source) = (.unreachable, Self.lastResort, nil)
     want(.route(route))
   }
@@ -77,35 +90,45 @@ public struct RoutePlan: Sendable {
     want(.route(route))
   }
 
-  private mutating func wantPods(of nodes: [String: NodeRecord], on host: Host) {
-    let tunnel = host.tunnelIndex
+  private mutating func wantPods(of nodes: [String: NodeRecord]) {
     let choice = PeerChoice(among: nodes, network: network, hostAddresses: host.addresses) {
-      present.contains(.route(route(to: $0.podRange, via: $0, tunnel: tunnel)))
+      // A WireGuard route has no gateway, so only the route to the node identifies the peer.
+      present.contains(.route(route(to: $0.podRange, via: $0)))
+        && (host.overlay != .wireguard || present.contains(.route(tunnelRoute(to: $0))))
     }
-    problems = choice.problems
-    if tunnel != nil {
+    (peers, problems) = (choice.peers, choice.problems)
+    if host.tunnelIndex != nil {
       let mark = RoutingEntry.mark
       want(.rule(RoutingRule(.from(network.clusterRange), table: mark, priority: UInt32(mark))))
     }
     for peer in choice.peers {
-      if let tunnel { wantFarEnd(of: tunnel, at: peer) }
-      want(.route(route(to: peer.podRange, via: peer, tunnel: tunnel)), for: peer)
+      if let tunnel = host.tunnelIndex { wantEndpoint(of: tunnel, at: peer) }
+      want(.route(route(to: peer.podRange, via: peer)), for: peer)
     }
   }
 
-  private mutating func wantFarEnd(of tunnel: UInt32, at peer: Peer) {
+  private mutating func wantEndpoint(of tunnel: UInt32, at peer: Peer) {
     guard let end = peer.tunnelEnd else { return }
     let (address, hardware) = (
       Tunnel.gateway(to: end, for: network.family), Tunnel.hardwareAddress(ofNode: end)
     )
-    for table in Tunnel.neighbourTables(for: network.family) {
+    for table in Tunnel.neighbourTables(for: network.family) where host.overlay == .vxlan {
       let neighbour = Neighbour(
         table, address: address, hardwareAddress: hardware, linkIndex: tunnel)
       want(.neighbour(neighbour), for: peer)
     }
-    var route = route(to: IPRange(only: peer.address), via: peer, tunnel: tunnel)
+    // If the device is deleted, packets must not use the unencrypted route in the main table.
+    if host.overlay == .wireguard {
+      wantUnreachable(IPRange(only: peer.address), table: RoutingEntry.mark)
+    }
+    want(.route(tunnelRoute(to: peer)), for: peer)
+  }
+
+  /// Returns the route for packets from pods to the peer's own address.
+  private func tunnelRoute(to peer: Peer) -> NetworkRoute {
+    var route = route(to: IPRange(only: peer.address), via: peer)
     route.table = RoutingEntry.mark
-    want(.route(route), for: peer)
+    return route
   }
 
   private mutating func want(_ entry: RoutingEntry, for peer: Peer? = nil) {
@@ -113,10 +136,11 @@ public struct RoutePlan: Sendable {
     additions.append(Addition(entry: entry, node: peer?.name))
   }
 
-  private func route(to range: IPRange, via peer: Peer, tunnel: UInt32?) -> NetworkRoute {
-    var route = route(to: range, linkIndex: tunnel)
-    route.gateway = peer.address
-    if tunnel != nil, let end = peer.tunnelEnd {
+  private func route(to range: IPRange, via peer: Peer) -> NetworkRoute {
+    var route = route(to: range, linkIndex: host.tunnelIndex)
+    if host.tunnelIndex != nil, host.overlay == .wireguard { return route }
+    route.gateway = host.routers[peer.address] ?? peer.address
+    if host.tunnelIndex != nil, let end = peer.tunnelEnd {
       route.gateway = Tunnel.gateway(to: end, for: network.family)
       route.isOnLink = network.family == .v4
     }

@@ -1,27 +1,49 @@
 public import Base
 public import Netlink
 
-/// The VXLAN device through which a node reaches the pods of the others.
+/// The device through which a node reaches the pods of other nodes. It runs over IPv4.
 ///
-/// A node's hardware address follows from its IP address. So nodes tell each other nothing further,
-/// and the tunnel neither learns nor floods. It runs over IPv4, and carries both families.
+/// With VXLAN, a node's hardware address is derived from its IP address, so the device neither
+/// learns addresses nor floods. With IP-in-IP, a route's gateway is the outer destination. With
+/// WireGuard, `WireGuardPlan` selects the peer.
 public struct Tunnel: Equatable, Sendable {
-  private let settings: VXLANSettings
+  public let name: String
+  private let overlay: OverlayMode
+  private let local: IPv4Address
   private let mtu: UInt32
 
-  /// 169.254.1.1. On a device without any address the kernel's loose check of senders is strict.
+  /// 169.254.1.1. On a device without any address, loose reverse path filtering is strict.
   private static let linkAddress = IPAddress(.v4, bits: 0xA9FE_0101)
 
-  /// `linkMTU` is that of the device which carries the node's address.
-  public init(nodeAddress: IPv4Address, linkMTU: UInt32) {
-    settings = VXLANSettings(
-      identifier: Overlay.tunnelIdentifier, local: nodeAddress, port: Overlay.tunnelPort)
-    mtu = Overlay.vxlan.mtu(over: linkMTU)
+  /// The kernel's `IFLA_` numbers, and those nested within them.
+  private enum Field {
+    static let name: UInt16 = 3
+    static let mtu: UInt16 = 4
+    static let info: UInt16 = 18
+    static let infoKind: UInt16 = 1
+    static let infoData: UInt16 = 2
+    static let ipipLocal: UInt16 = 2
+    static let ipipTimeToLive: UInt16 = 4
+    static let ipipProtocol: UInt16 = 9
+  }
+
+  /// Returns nil for host routes. `linkMTU` is that of the device that has the node's address.
+  public init?(_ overlay: OverlayMode, nodeAddress: IPv4Address, linkMTU: UInt32) {
+    guard let name = overlay.deviceName else { return nil }
+    self.name = name
+    self.overlay = overlay
+    local = nodeAddress
+    mtu = overlay.mtu(over: linkMTU)
+  }
+
+  /// An invalid request for an IP-in-IP device. It loads the kernel module and creates nothing.
+  /// Without the module, it fails with `Errno.notSupported`.
+  public static var ipipProbe: NetlinkMessage {
+    newLink("ipip", [], settings: [.init(Field.ipipProtocol, number: UInt8.max)])
   }
 
   static func hardwareAddress(ofNode address: IPv4Address) -> [UInt8] {
-    [0x02, RoutingEntry.mark]
-      + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: address.bits >> $0) }
+    [0x02, RoutingEntry.mark] + IPAddress.v4(address).octets
   }
 
   /// Returns the next hop that stands for a node. IPv6 refuses a gateway that has a route through
@@ -30,28 +52,62 @@ public struct Tunnel: Equatable, Sendable {
     family == .v4 ? .v4(node) : .linkLocal(UInt64(node.bits))
   }
 
-  /// Lists the tables in which a family has an entry for each node. IPv6 uses the forwarding entry
+  /// Lists the tables in which VXLAN needs an entry for each node. IPv6 uses the forwarding entry
   /// of IPv4.
   public static func neighbourTables(for family: IPFamily) -> [Neighbour.Table] {
     family == .v4 ? [.arp, .forwarding] : [.discovery]
   }
 
   public func matches(_ link: NetworkLink) -> Bool {
-    link.isUp && link.vxlan == settings && link.mtu == mtu
-      && link.hardwareAddress == Self.hardwareAddress(ofNode: settings.local)
+    link.isUp && link.mtu == mtu && link.hardwareAddress == hardwareAddress
+      && link.vxlan == (overlay == .vxlan ? vxlan : nil)
   }
 
   public var addition: NetlinkMessage {
-    NetworkLink.addVXLAN(
-      named: Overlay.tunnelName, hardwareAddress: Self.hardwareAddress(ofNode: settings.local),
-      mtu: mtu, settings)
+    let fields: [NetlinkAttribute] = [.init(Field.name, text: name), .init(Field.mtu, number: mtu)]
+    switch overlay {
+    case .hostRoutes: preconditionFailure("host routes have no device")
+    case .vxlan:
+      return NetworkLink.addVXLAN(named: name, hardwareAddress: hardwareAddress, mtu: mtu, vxlan)
+    case .ipip:
+      let settings: [NetlinkAttribute] = [
+        .init(Field.ipipLocal, address: .v4(local)), .init(Field.ipipTimeToLive, number: UInt8(64)),
+      ]
+      return Self.newLink("ipip", fields, settings: settings)
+    case .wireguard: return Self.newLink("wireguard", fields, settings: [])
+    }
   }
 
-  /// Completes a new device. It comes up last, so one that a crash left half made never `matches`.
+  /// Completes a new device. It is set up last, so a partly configured device never `matches`.
   public func completion(index: UInt32) -> [NetlinkMessage] {
     [
       NetworkLink.addAddress(Self.linkAddress, prefixLength: 32, scope: .link, index: index),
       NetworkLink.setUp(index: index),
     ]
+  }
+
+  private var vxlan: VXLANSettings {
+    VXLANSettings(
+      identifier: OverlayMode.vxlanIdentifier, local: local, port: OverlayMode.vxlanPort)
+  }
+
+  /// The kernel reports the local address of an IP-in-IP device as its hardware address.
+  private var hardwareAddress: [UInt8] {
+    switch overlay {
+    case .vxlan: Self.hardwareAddress(ofNode: local)
+    case .ipip: IPAddress.v4(local).octets
+    case .hostRoutes, .wireguard: []
+    }
+  }
+
+  /// Returns an `RTM_NEWLINK` request with an empty struct ifinfomsg.
+  private static func newLink(
+    _ kind: String, _ fields: [NetlinkAttribute], settings: [NetlinkAttribute]
+  ) -> NetlinkMessage {
+    var info = [NetlinkAttribute(Field.infoKind, text: kind)]
+    if !settings.isEmpty { info.append(.init(Field.infoData, nesting: settings)) }
+    return NetlinkMessage(
+      type: 16, flags: [.create, .exclusive], header: Bytes([UInt8](repeating: 0, count: 16)),
+      fields + [.init(Field.info, nesting: info)])
   }
 }

@@ -1,0 +1,28 @@
+import Base
+import CommandKit
+import Daemons
+import NodeNetwork
+import NodeNetworkCore
+
+extension ClusterPlan {
+  /// Throws if the overlay or a BGP peer does not fit the cluster's IP families.
+  func checkRoutingFamilies() throws(BadFlag) {
+    try ProxyFlags.check(
+      network.overlay, network.bgp, families: network.ipv6 == nil ? [.v4] : [.v4, .v6])
+  }
+
+  /// What this host lacks for the overlay and for BGP.
+  var routingProblems: [CommandError] {
+    guard !nodes.isEmpty else { return [] }
+    var problems: [CommandError] = []
+    if let failure = ProxyKernel.missingSupport(for: network.overlay) {
+      problems.append(CommandError(failure.description))
+    }
+    if network.bgp.isEnabled, !BGPSpeaker.isInstalled {
+      problems.append(
+        CommandError(
+          "BGP requires bird, which is not installed", advice: "run apt-get install -y bird2"))
+    }
+    return problems
+  }
+}

@@ -1,0 +1,57 @@
+public import Base
+public import CommandKit
+public import NodeNetworkCore
+
+/// The BGP flags of `proxy`, `up` and `init`. A nil value means that the flag is not given.
+public struct BGPFlags {
+  private var asNumber: UInt32?
+  private var peers: [BGPPeer]?
+
+  private static let asNumberRange = "an AS number from 1 to 4294967294, other than 23456"
+
+  public static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "bgp-peer", .repeated,
+      help: "router to which to advertise pod and LoadBalancer routes with BGP, as IP=AS, such as "
+        + "192.0.2.1=65000; can be repeated; an empty value disables BGP; requires the package "
+        + "bird2")
+    flags.declare(
+      "bgp-as", .text,
+      help: "BGP autonomous system (AS) number of the nodes (default \(BGPSettings().asNumber))")
+  }
+
+  public init(_ values: FlagValues) throws(BadFlag) {
+    if values.isGiven("bgp-as") {
+      asNumber = BGPSettings.asNumber(values.text("bgp-as"))
+      guard asNumber != nil else { throw BadFlag("--bgp-as: expected \(Self.asNumberRange)") }
+    }
+    guard values.isGiven("bgp-peer") else { return }
+    var peers: [BGPPeer] = []
+    for text in values.repeated("bgp-peer") where !text.isEmpty {
+      guard let peer = BGPPeer(text) else {
+        throw BadFlag(
+          "--bgp-peer: expected IP=AS, such as 192.0.2.1=65000, with \(Self.asNumberRange)")
+      }
+      guard !peers.contains(where: { $0.address == peer.address }) else {
+        throw BadFlag("--bgp-peer: \(peer.address) is specified more than once")
+      }
+      guard peers.count < BGPSettings.peersMax else {
+        throw BadFlag("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")
+      }
+      peers.append(peer)
+    }
+    self.peers = peers
+  }
+
+  public func apply(to settings: inout BGPSettings) {
+    if let asNumber { settings.asNumber = asNumber }
+    if let peers { settings.peers = peers }
+  }
+
+  /// Returns the flags that give a proxy these settings.
+  public static func arguments(for settings: BGPSettings) -> [String] {
+    guard settings.isEnabled else { return [] }
+    return ["--bgp-as", "\(settings.asNumber)"]
+      + settings.peers.flatMap { ["--bgp-peer", "\($0)"] }
+  }
+}

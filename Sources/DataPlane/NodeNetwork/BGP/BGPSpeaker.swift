@@ -1,0 +1,75 @@
+import Base
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+/// Advertises a node's routes through BIRD. It runs in the proxy, on the event loop's thread.
+public final class BGPSpeaker {
+  /// One message for each session that is down, or the reason why BIRD is not running.
+  private(set) var problems: [String] = []
+  private let settings: BGPSettings
+  private let nodeAddresses: [IPAddress]
+  private let loop: EventLoop
+  /// Requests to BIRD block, so they run on another thread.
+  private let worker: WorkerPool
+  private var bird: BIRD
+  private var routes: AdvertisedRoutes
+  /// Nil until the kernel has the first Service rules.
+  private var wanted: BIRDConfiguration?
+  private var isBusy = false
+  private var isClosed = false
+
+  /// How often the sessions are checked, and BIRD is restarted if it has exited.
+  private static let checkInterval = Duration.seconds(2)
+
+  init(_ proxy: ProxySettings, loop: EventLoop) throws(Errno) {
+    settings = proxy.bgp
+    nodeAddresses = proxy.networks.map(\.nodeAddress)
+    self.loop = loop
+    // With WireGuard, nodes drop unencrypted packets for pod IPs.
+    routes = AdvertisedRoutes(
+      node: proxy.node, networks: proxy.networks, includesPods: proxy.overlay != .wireguard)
+    bird = try BIRD()
+    worker = try WorkerPool(threads: 1)
+  }
+
+  public static var isInstalled: Bool { BIRD.program != nil }
+
+  /// Stops the BIRD process of this thread's network namespace, and removes its files.
+  public static func remove() throws { try BIRD().remove() }
+
+  func take(_ batch: NetworkBatch) { routes.apply(batch) }
+
+  /// Advertises the current routes. Call this after the kernel has the rules for them.
+  func advertise() {
+    let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
+    guard next != wanted else { return }
+    if wanted == nil { scheduleCheck() }
+    wanted = next
+    synchronize()
+  }
+
+  /// BIRD keeps running, and the next proxy reuses it.
+  func close() { isClosed = true }
+
+  private func scheduleCheck() {
+    _ = loop.schedule(after: Self.checkInterval) { [weak self] in
+      self?.synchronize()
+      self?.scheduleCheck()
+    }
+  }
+
+  private func synchronize() {
+    guard !isBusy, !isClosed, let configuration = wanted else { return }
+    isBusy = true
+    loop.offload(to: worker) { [bird] in
+      var next = bird
+      let problems = next.synchronize(configuration)
+      return (next, problems)
+    } completion: { [weak self] (next: BIRD, problems: [String]) in
+      guard let self else { return }
+      (self.bird, self.problems, self.isBusy) = (next, problems, false)
+      if self.wanted != configuration { self.synchronize() }
+    }
+  }
+}

@@ -1,0 +1,137 @@
+import Base
+import Linux
+import NodeNetworkCore
+
+/// The BIRD process of one network namespace. It is a daemon, so BGP sessions stay up while the
+/// proxy restarts. Every method blocks.
+struct BIRD: Sendable {
+  private let directory: String
+  /// The configuration that the running process is known to have.
+  private var applied: BIRDConfiguration?
+
+  private struct Failure: Error, CustomStringConvertible {
+    let description: String
+  }
+
+  private static let timeoutMilliseconds: Int32 = 15_000
+  /// BIRD parses data from the network, so it runs as the user `nobody`.
+  private static let user = "65534"
+
+  /// Refers to the BIRD process of this thread's network namespace.
+  init() throws(Errno) {
+    directory = "/run/keelson-bgp-\(try Files.status("/proc/thread-self/ns/net").inode)"
+  }
+
+  static var program: String? {
+    let search = (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin"
+    return Process.find("bird", path: search)
+  }
+
+  private var socket: String { directory + "/bird.ctl" }
+  private var configurationFile: String { directory + "/bird.conf" }
+  /// These arguments also distinguish the process from any other BIRD on the host.
+  private var arguments: [String] { ["-c", configurationFile, "-s", socket] }
+
+  /// Starts or reconfigures the process if necessary. Returns a message for each problem.
+  mutating func synchronize(_ configuration: BIRDConfiguration) -> [String] {
+    do {
+      if case .failure = Result(catching: { try request("show status") }) {
+        try remove()
+        try write(configuration)
+        try start()
+      } else if configuration != applied {
+        try write(configuration)
+        _ = try request("configure")
+      }
+      applied = configuration
+      return configuration.problems(inProtocols: try request("show protocols"))
+    } catch {
+      applied = nil
+      return [
+        "cannot advertise BGP routes: " + (error is Errno ? "\(directory): " : "") + "\(error)"
+      ]
+    }
+  }
+
+  /// Kills the process, which closes its sessions, and removes its files.
+  func remove() throws {
+    guard Files.exists(directory) else { return }
+    for status in try ProcessStatus.all() where status.command == "bird" {
+      // The process may have exited in the meantime.
+      guard
+        case .success(let line) = Result(catching: { try Files.read("/proc/\(status.pid)/cmdline") }
+        ),
+        line.text.split(byte: "\0").dropFirst().map(String.init).starts(with: arguments)
+      else { continue }
+      do throws(Errno) {
+        let process = try ProcessDescriptor(pid: status.pid)
+        try process.signal(.kill)
+        try Self.awaitReadable(process.rawValue)
+      } catch {
+        if error != .noProcess { throw error }
+      }
+    }
+    try Files.removeTree(directory)
+  }
+
+  private func write(_ configuration: BIRDConfiguration) throws(Errno) {
+    try Files.makeFolders(directory)
+    try Files.replace(configurationFile, with: Bytes(configuration.text))
+    try Files.setMode(configurationFile, 0o644)
+    try Files.setMode(directory, 0o711)
+  }
+
+  private func start() throws {
+    guard let program = Self.program else {
+      throw Failure(description: "bird is not installed; run 'apt-get install bird2' on the node")
+    }
+    let logFile = directory + "/start.log"
+    let log = try Files.open(logFile, [.write, .create, .truncate], mode: 0o600)
+    var specification = ProcessSpecification(
+      program, arguments + ["-u", Self.user, "-g", Self.user])
+    specification.folder = directory
+    specification.environment = []
+    specification.descriptors = [nil, log.rawValue, log.rawValue]
+    let exit = try Process.spawn(specification).wait()
+    try log.close()
+    guard exit == .exited(code: 0) else {
+      let reason = try Files.read(logFile).text.split(byte: "\n").first.map(String.init)
+      throw Failure(description: "bird failed to start: \(reason ?? "exit code \(exit.shellCode)")")
+    }
+    // BIRD gives the control socket to its own user, which other programs share.
+    try Files.setOwner(socket, user: 0, group: 0)
+  }
+
+  /// Sends a command to the control socket, and returns the response.
+  private func request(_ command: String) throws -> String {
+    let connection = try Socket.connect(toPath: socket)
+    var response = ""
+    // The first response is a greeting.
+    for isGreeting in [true, false] {
+      if !isGreeting { try connection.descriptor.write(Bytes(command + "\n")) }
+      response = ""
+      while try !Self.isComplete(response) {
+        try Self.awaitReadable(connection.rawValue)
+        let part = try connection.descriptor.read(16 << 10)
+        guard !part.isEmpty else { throw Errno.connectionReset }
+        response += part.text
+      }
+    }
+    return response
+  }
+
+  /// A response ends with a line that has a four-digit code and a space. Codes from 8000 are
+  /// errors.
+  private static func isComplete(_ response: String) throws -> Bool {
+    guard response.utf8.last == UInt8(ascii: "\n"),
+      let line = response.split(byte: "\n").last(where: { !$0.isEmpty }),
+      let code = UInt16(line.prefix(4)), line.dropFirst(4).first == " "
+    else { return false }
+    guard code < 8000 else { throw Failure(description: "bird reported: \(line.dropFirst(5))") }
+    return true
+  }
+
+  private static func awaitReadable(_ descriptor: Int32) throws(Errno) {
+    try Epoll.awaitReadable(descriptor, milliseconds: timeoutMilliseconds)
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+import EtcdAPI
+import EventLoop
+import Linux
+import NodeNetworkCore
+import StoreClient
+
+/// Keeps this node's WireGuard public key in the store. The key has no lease, because pod traffic
+/// must continue while the proxy is stopped.
+final class WireGuardKeyPublisher {
+  private let node: String
+  private let caller: StoreCaller
+  private var stored: WireGuardKey?
+  private var calls: UInt64 = 0
+  private var lastCall: Instant?
+
+  init(node: String, client: StoreClient, logger: Logger) {
+    self.node = node
+    caller = StoreCaller(client: client, logger: logger) { event in
+      guard case .answered(_, .refused(let status)) = event else { return }
+      logger.warn(
+        "the store rejected this node's WireGuard public key; check the store role \"node\"",
+        ["key": WireGuardKey.storeKey(node).text, "reason": status.text])
+    }
+  }
+
+  func take(_ batch: NetworkBatch) {
+    if let keys = batch.wireGuardKeys { stored = keys[node] }
+  }
+
+  /// Writes the key unless the store has it. Call this after each sync, which retries failures.
+  func publish(_ key: WireGuardKey) {
+    let now = Machine.now()
+    // Two proxies with the same node name would otherwise overwrite the key without pause.
+    guard key != stored, lastCall.map({ $0 + .seconds(1) <= now }) != false else { return }
+    lastCall = now
+    calls += 1
+    let put = PutRequest(key: WireGuardKey.storeKey(node), value: Bytes(key.description))
+    let request = TxnRequest(success: [RequestOp(request: .put(put))])
+    caller.perform(.call(StoreCallID(calls), .txn(request)))
+  }
+
+  func close() { caller.close() }
+}

@@ -1,0 +1,58 @@
+import Base
+import Crypto
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Configures the WireGuard device of this network namespace.
+///
+/// The private key exists only in the kernel. It lasts as long as the device, so it survives a
+/// restart of the proxy, and a reboot replaces it.
+final class WireGuardSocket {
+  /// The device's key, as of the last `synchronize`.
+  private(set) var publicKey: WireGuardKey?
+  /// One message for each node that the last `synchronize` left without a peer.
+  private(set) var problems: [String] = []
+  private let family: WireGuardFamily
+  private var socket: NetlinkSocket
+
+  /// Loads the kernel module. Fails with `Errno.notFound` if there is none.
+  init() throws(Errno) {
+    var socket = try NetlinkSocket(.generic)
+    family = try socket.answer(to: WireGuardFamily.find, WireGuardFamily.init)
+    self.socket = socket
+  }
+
+  /// Writes what differs, and returns the number of differences.
+  func synchronize(peers: [Peer], keys: [String: WireGuardKey]) throws(ProxyFailure) -> Int {
+    var device = try read()
+    var differences = 0
+    if device.publicKey == nil {
+      try trying(to: "set the WireGuard private key") {
+        try socket.perform([family.set(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))])
+      }
+      device = try read()
+      differences += 1
+    }
+    let port = OverlayMode.wireGuardPort
+    if device.port != port {
+      try trying(to: "listen on UDP port \(port) for WireGuard") {
+        try socket.perform([family.set(port: port)])
+      }
+      differences += 1
+    }
+    let plan = WireGuardPlan(peers: peers, keys: keys, device: device)
+    try trying(to: "configure the WireGuard peers") {
+      for change in plan.changes { try socket.perform([family.request(for: change)]) }
+    }
+    (publicKey, problems) = (device.publicKey, plan.problems)
+    return differences + plan.changes.count
+  }
+
+  private func read() throws(ProxyFailure) -> WireGuardDevice {
+    try trying(to: "read the WireGuard device") {
+      let messages: [NetlinkMessage] = try socket.dump(family.getDevice) { $0 }
+      return try WireGuardFamily.device(in: messages)
+    }
+  }
+}
