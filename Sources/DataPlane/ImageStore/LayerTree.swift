@@ -67,7 +67,7 @@ final class LayerTree {
       }
       links += 1
       guard links <= Self.linksMax else { throw Self.symbolicLinkFound }
-      if target.hasPrefix("/") { current = try open(.root) }
+      if target.array.first == UInt8(ascii: "/") { current = try open(.root) }
       pending += TarPath.components(of: target).reversed()
     }
     return current

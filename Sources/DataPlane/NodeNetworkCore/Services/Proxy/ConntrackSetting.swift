@@ -2,7 +2,7 @@
 public struct ConntrackSetting: Equatable, Sendable {
   public let name: String
   public let value: Int
-  /// The kernel's default for a timeout. Nil for a size, whose default depends on the host's memory.
+  /// The kernel's default for a timeout. Nil for a size, whose default depends on host memory.
   private let kernelDefault: Int?
 
   public var path: String { "/proc/sys/net/netfilter/" + name }
