@@ -306,7 +306,8 @@ restarts the affected components without stopping pods.
 | `--runtime RUNTIME` | How pods run by default: `containers`, or `process` (directly on the host) | `containers` if the host supports them |
 | `--cluster-cidr CIDR` | Pod address range, /17 or larger. Each node gets a /24. | 10.244.0.0/16 |
 | `--node-cidr CIDR` | Node address range, /25 or larger | 10.243.0.0/24 |
-| `--overlay MODE` | Encapsulation of pod traffic between nodes: `none` (direct routing) or `vxlan` | `none` |
+| `--overlay MODE` | Encapsulation of pod traffic between nodes: `none` (direct routing), `vxlan`, `ipip` or `wireguard` (encrypted) | `none` |
+| `--bgp-peer IP=AS`, `--bgp-as NUMBER` | Advertise pod and LoadBalancer routes to a router (`keelson help bgp`) | No peers, 64512 |
 | `--dual-stack` | Use both IPv4 and IPv6: `keelson help dual-stack` | off |
 | `--load-balancer-pool ADDRESSES`, `--load-balancer-provider PROVIDER` | Addresses for LoadBalancer Services: `keelson help load-balancers` | none |
 | `--ingress NODES` | Nodes that serve Ingresses, as `all` or a label selector: `keelson help ingress` | `off` |
@@ -518,7 +519,7 @@ keelson store version             # show the etcd API version
 | System components are visible as pods in `kube-system` | By default, components run directly on the host; `keelson status` lists them | `up` |
 | Controllers and nodes use the API server | Controllers and nodes connect directly to the store (Keelson's etcd), so the audit log does not include their writes | `audit` |
 | Pods always run as containers | Without root or runc, pods run directly on the host, without containers, Services or DNS | `up` |
-| A CNI plugin provides the pod network | The pod network and network policies are built in; CNI plugins are optional | `networking` |
+| A CNI plugin provides the pod network | The pod network and network policies are built in; CNI plugins are optional | `cni` |
 | CoreDNS, configured with a Corefile | A built-in DNS server on each node, without stub domains or rewrites | `dns` |
 | metrics-server provides `kubectl top` | Resource metrics are built in | `top` |
 | k3s includes Traefik | A built-in ingress controller uses haproxy; enable it with `--ingress` | `ingress` |
@@ -543,7 +544,7 @@ keelson store version             # show the etcd API version
 | Proxy mode | IPVS if the kernel supports it, otherwise nftables; there is no iptables mode | `proxy` |
 | `Local` traffic policy without a local endpoint | Keelson refuses connections, whereas kube-proxy drops the packets | `services` |
 | Annotations of other ingress controllers | Not implemented. Requests to an Ingress with access control annotations get status 503. Most other annotations, such as rewrites, are ignored | `ingress` |
-| MetalLB annotations, BGP | Not supported; use `loadBalancerIP` and layer 2 announcements | `load-balancers` |
+| MetalLB annotations and resources | Not supported; use `loadBalancerIP`, `--load-balancer-pool` and `--bgp-peer` | `load-balancers`, `bgp` |
 
 ## Differences from etcd
 
@@ -1811,6 +1812,7 @@ restrictions.
 | `/network/services/<namespace>/<name>` | A Service's addresses, ports and policies | `network` | Node proxies, DNS servers |
 | `/network/endpoints/<namespace>/<service>/<slice>` | The endpoints of an EndpointSlice that are ready, or terminating but still serving | `network` | Node proxies, DNS servers, `drain` |
 | `/network/nodes/<node>` | A node's address, pod CIDR and zone | `network` | Node proxies |
+| `/network/wireguard/<node>` | The node's WireGuard public key in Base64, with `--overlay wireguard` | The node's proxy | Node proxies |
 | `/network/drains/<uid>` | Empty: marks a pod that is being deleted. The pod is stopped once the proxies have applied all changes up to this key's revision | `drain` | Node proxies |
 | `/network/policy/{policies,pods,namespaces}/…` | NetworkPolicy specs, and the labels, addresses and named ports that policies can select. Present only while a NetworkPolicy exists | `network-policy` | Node agents |
 | `/network/balancers/<address>` | JSON: the Service that has this load balancer address, and the nodes that announce it | `load-balancer` | Node proxies |
@@ -3666,9 +3668,9 @@ host   vethkp...  169.254.1.1/32    10.244.0.2 dev vethkp...
 | `--pod-cidr` | 10.244.0.0/24 | The pod range of this node (`spec.podCIDR`) |
 | `--cluster-cidr` | 10.244.0.0/16 | The range that contains the pod ranges of all nodes |
 | `--service-cidr` | 10.96.0.0/16 | The Service range; must match the proxy's value |
-| `--overlay` | `none` | `none` or `vxlan`; must match the proxy's value |
+| `--overlay` | `none` | `none`, `vxlan`, `ipip` or `wireguard`; must match the proxy's value |
 | `--non-masquerade-cidr` | none | Additional destination ranges for which pod IPs are not masqueraded |
-| `--cni-conf-dir` | none | Use the CNI configuration in this directory instead of the built-in pod network |
+| `--cni-conf-dir` | none | Use the CNI configuration in this directory instead of the built-in pod network (`keelson help cni`) |
 | `--cni-bin-dir` | /opt/cni/bin, /usr/lib/cni | Directories that contain the CNI plugins |
 | `--cluster-dns`, `--cluster-domain` | none, cluster.local | DNS server and domain for `dnsPolicy: ClusterFirst` |
 | `--resolv-conf` | the host's file | The resolver configuration that pods inherit |
@@ -3677,49 +3679,28 @@ host   vethkp...  169.254.1.1/32    10.244.0.2 dev vethkp...
 Each node that `keelson up` creates gets a /24 from `--cluster-cidr`. To set other node agent flags with `keelson up`,
 use `--agent-flag`, for example `--agent-flag cni-conf-dir=/etc/cni/net.d`.
 
-## Routing between nodes: host routes or VXLAN
+## Routing between nodes
 
-| Property | `--overlay none` (host routes) | `--overlay vxlan` |
-|---|---|---|
-| Network requirement | One layer 2 network that allows pod IPs | UDP port 8472 open between nodes |
-| Route to each node | `10.244.1.0/24 via NODE` | The same, on the device `keelson-vxlan` (VNI 107) |
-| Pod MTU | The link's MTU | The link's MTU minus 50 |
-| Other nodes see the pod's source IP | Only if their IPs are in `--non-masquerade-cidr`, which `keelson up` sets | Yes, through routing table 107 |
+| `--overlay` | Network requirement | Device | Pod MTU | Encrypted |
+|---|---|---|---|---|
+| `none` (host routes) | One layer 2 network that allows pod IPs, or routers that use BGP (`keelson help bgp`) | none | The link's MTU | No |
+| `vxlan` | UDP port 8472 open between nodes | `keelson-vxlan` (VNI 107) | 50 bytes less | No |
+| `ipip` | IP protocol 4 open between nodes; the kernel module `ipip`; no dual-stack | `keelson-ipip` | 20 bytes less | No |
+| `wireguard` | UDP port 51871 open between nodes; the kernel module `wireguard` | `keelson-wg` | 60 bytes less | Yes (`keelson help wireguard`) |
+
+Each node has one route to the pod range of every other node, such as `10.244.1.0/24 via NODE`. With an overlay, routing
+table 107 also sends traffic from pods to other nodes through the tunnel, so those nodes see the pod's source IP. With
+host routes, they see it only if their IPs are in `--non-masquerade-cidr`, which `keelson up` sets.
 
 - `ip route show table all proto 107` lists the proxy's routes. If these routes are changed, the proxy restores them.
   They remain after the proxy exits, until you run `keelson proxy --cleanup`. A route that you add for the same range
   takes precedence.
 - Packets for unallocated pod IPs are rejected instead of being sent to the default gateway.
-- Routes to nodes on other subnets require VXLAN. Give each node its own `--pod-cidr`: if the pod ranges of nodes on
+- Routes to nodes on other subnets require an overlay or BGP. Give each node its own `--pod-cidr`: if the pod ranges of nodes on
   different hosts overlap, the proxy adds no route to the new node. The proxy's log and `keelson status` report missing
   routes.
 - `spec.podCIDR` is immutable. If you restart a node agent with a different `--pod-cidr`, the new range is stored in the
   Node annotation `keelson.dev/pod-cidr`. Keelson then uses the annotation instead of `spec.podCIDR`.
-
-## CNI plugins
-
-With `--cni-conf-dir`, the node agent uses the alphabetically first `.conflist`, `.conf` or `.json` file in the
-directory. The agent rereads the file for each new pod. To remove a pod's network, the agent uses that pod's original
-configuration. Plugins can request the CNI capabilities `portMappings` (host ports) and `ipRanges` (the node's pod
-range).
-
-Each plugin call has a timeout of one minute. If a call fails, the error appears in the pod's status, and the node agent
-rolls back the plugin chain and retries. A failed CNI DEL call is retried until it succeeds. To stop the retries, delete
-`/var/lib/keelson/nodes/NODE/pods/UID/sandbox/attachment` (the default path).
-
-For Services and routing between nodes to work, the plugins must allocate pod IPs from the node's pod range (the
-capability `ipRanges`). For example:
-
-```json
-{"cniVersion": "1.0.0", "name": "pods", "type": "ptp", "capabilities": {"ipRanges": true},
- "ipam": {"type": "host-local", "routes": [{"dst": "0.0.0.0/0"}]}}
-```
-
-- With the `bridge` plugin, also enable the options `isGateway` and `hairpinMode`, and run `modprobe br_netfilter`. The
-  node agent enables the sysctl `bridge-nf-call-iptables`.
-- Configure the MTU and masquerading in the plugins. With the plugin option `ipMasq`, pods on other nodes see the node's
-  IP instead of the sending pod's IP.
-- If the plugins set up routing between nodes, start the proxy with `--pod-routes=false`.
 
 ## Host names, sysctls and user namespaces
 
@@ -3737,13 +3718,13 @@ capability `ipRanges`). For example:
 
 ## Limits
 
-- VXLAN traffic is not encrypted or authenticated. Allow only nodes to reach UDP port 8472.
-- With VXLAN and strict reverse path filtering (`rp_filter=1`), programs that run directly on a node cannot reach the
+- VXLAN and IP-in-IP traffic is not encrypted or authenticated. Allow only nodes to send it, or use WireGuard.
+- With `--overlay ipip`, pods cannot send IP-in-IP packets themselves.
+- With an overlay and strict reverse path filtering (`rp_filter=1`), programs that run directly on a node cannot reach the
   node ports and host ports of other nodes. To avoid this, set `rp_filter` to 2.
 - If a UDP server on a node listens on 0.0.0.0, its replies to pods on that node have the source IP 169.254.1.1, even if
   the pod sent its request to the node IP. To avoid this, bind the server to the node IP.
-- The CNI operations CHECK, STATUS and GC are never called. All plugin settings must be in one configuration file.
-  Bandwidth annotations are not passed to plugins.
+- The built-in pod network does not enforce bandwidth annotations. To enforce them, see `keelson help cni`.
 - Keelson enables `net.ipv4.ip_forward`, and `keelson down` does not disable it.
 - `nft flush ruleset` disables masquerading and host ports. It also lets pods with host ports reach the host's loopback
   addresses. The node agent recreates deleted tables within 10 s, but does not revert edits to individual rules.
@@ -3758,7 +3739,10 @@ capability `ipRanges`). For example:
 | `dns` | DNS records for Services and pods, and upstream DNS servers |
 | `ingress` | Routing external HTTP and HTTPS requests by host name and path |
 | `load-balancers` | LoadBalancer Services on bare metal or in a cloud |
+| `bgp` | Advertising pod and LoadBalancer routes to routers |
+| `wireguard` | Encrypting pod traffic between nodes |
 | `network-policies` | Restricting which pods can connect to each other |
+| `cni` | CNI plugins, bandwidth limits and bridges |
 | `dual-stack` | IPv4 and IPv6 for pods, Services and DNS |
 | `firewalls` | Running on hosts with Docker, ufw or firewalld |
 | `net` | Troubleshooting a connection with `keelson net check` |
@@ -4435,7 +4419,7 @@ you remove the provider or the cluster.
 
 ## Limits
 
-These limits apply to IPs from the address pool.
+These limits apply to IPs from the address pool that are announced on layer 2.
 
 - All traffic for one IP enters the cluster through one node. A failover to another node breaks existing connections. A
   failover also occurs if a restart of the Service proxy interrupts the node's heartbeats for 0.75 s.
@@ -4450,7 +4434,114 @@ These limits apply to IPs from the address pool.
 - When `keelson up` runs several nodes on one host, the first node uses the host's network namespace. That node's
   Service proxy handles all traffic to pool IPs that passes through the host or the host's Linux bridge. With
   `externalTrafficPolicy: Local`, other machines can therefore connect only if the first node has an endpoint.
-- BGP is not supported. An IP outside the nodes' subnets is not announced. To use that IP, route it to a node.
+- An IP outside the nodes' subnets is not announced on layer 2. Advertise it with BGP (`keelson help bgp`), or route it to a node.
+
+"""#),
+  ManualPage(topic: "bgp", aliases: [], chapter: "Networking", title: "BGP", text: #"""
+# BGP
+
+With BGP, each node advertises its pod range and the IPs of LoadBalancer Services to your routers. Machines outside the
+cluster can then reach those addresses, and nodes in different subnets need no overlay. Keelson configures and runs
+BIRD 2, so install the package `bird2` on every node.
+
+```sh
+apt-get install -y bird2
+keelson init --bgp-as 64512 --bgp-peer 192.0.2.1=65000 --load-balancer-pool 203.0.113.0/24
+keelson status                      # reports each BGP session that is not established
+```
+
+Configure the router to accept a session from each node's IP. For example, if the router also runs BIRD:
+
+```text
+protocol bgp nodes {
+  local as 65000;
+  neighbor range 192.0.2.0/24 as 64512;
+  ipv4 { import all; export none; };
+}
+```
+
+| Flag of `up`, `init` and `proxy` | Default | Description |
+|---|---|---|
+| `--bgp-peer IP=AS` | none | A router and its autonomous system (AS) number. Repeat the flag for up to 64 routers. An empty value disables BGP. |
+| `--bgp-as NUMBER` | 64512 | The AS number of the nodes |
+
+A host that joins inherits both flags from the control plane host. To change them, run `keelson up` with the new values
+on each host. A session carries the routes of its own IP family, so a dual-stack cluster needs an IPv4 and an IPv6 peer.
+
+## Advertised routes
+
+| Route | Advertised by | Withdrawn when |
+|---|---|---|
+| A node's pod range | That node, except with `--overlay wireguard` | The Node is deleted |
+| An IP from `--load-balancer-pool`, with `externalTrafficPolicy: Cluster` | Every node | The Service or the Node is deleted |
+| The same, with `externalTrafficPolicy: Local` | Each node that has a ready endpoint | The node has no ready endpoint |
+
+If the router supports equal-cost multipath (ECMP) routing, it distributes connections across the nodes. If a host fails,
+the router withdraws its routes after the hold time of 30 seconds. `keelson down` withdraws them immediately.
+
+Cluster IPs and `externalIPs` are never advertised. Nodes accept no routes from their peers. With `--overlay none`, a node
+sends packets for the pods of a node in another subnet to the router through which it reaches that node.
+
+## The BIRD process
+
+The Service proxy starts one BIRD process as the user `nobody`, and restarts it if it exits. BIRD keeps running while the
+proxy restarts, so the sessions stay up. `keelson down` and `keelson proxy --cleanup` stop it. Keelson does not use
+`/etc/bird` or the package's systemd service. To inspect the sessions on a node, run:
+
+```sh
+birdc -s /run/keelson-bgp-$(stat -Lc %i /proc/self/ns/net)/bird.ctl show protocols all
+```
+
+## Limits
+
+- BGP passwords, communities and BFD are not supported. No other program can use TCP port 179 at the node's IP.
+- The Service condition `LoadBalancerReady` describes only layer 2 announcements. For a pool outside the nodes' subnets,
+  it shows `NotAnnounced` even if BGP advertises the IP.
+- The label `node.kubernetes.io/exclude-from-external-load-balancers` does not affect BGP.
+- The rules that Keelson adds to a host firewall do not allow other machines to connect directly to pod IPs.
+- In a cluster that `keelson up --nodes` creates on one host, only routers on the bridge `keelson0` can peer with the nodes.
+- A host that runs a Keelson release without BGP support ignores the flags and advertises nothing.
+
+"""#),
+  ManualPage(topic: "wireguard", aliases: [], chapter: "Networking", title: "Encrypting pod traffic with WireGuard", text: #"""
+# Encrypting pod traffic with WireGuard
+
+Use `--overlay wireguard` if the network between your hosts is not trusted. Traffic between the pods of different nodes,
+and between a pod and another node's IP, is then encrypted and authenticated.
+
+```sh
+keelson init --overlay wireguard
+wg show keelson-wg                  # optional; requires the package wireguard-tools
+```
+
+Every node needs the kernel module `wireguard`, which Linux includes since version 5.6, and must accept UDP port 51871
+from the other nodes. `keelson init` and `keelson join` fail if the module is missing. A host that runs a Keelson release
+without WireGuard support cannot join the cluster.
+
+## Keys
+
+The Service proxy generates the node's private key when it creates the device `keelson-wg`. The private key is kept only
+in the node's kernel. The proxy writes the public key to the store key `/network/wireguard/NODE`, which no other node can
+write. With `keelson proxy --table`, put each public key in the Node annotation `keelson.dev/wireguard-public-key` instead.
+
+The key survives a restart of the proxy, and changes after a reboot or `keelson down`. To rotate it, run
+`ip link delete keelson-wg`. The node's pod traffic is interrupted until the proxy recreates the device, within 10 seconds.
+
+## Traffic that cannot be encrypted is dropped
+
+- If a node has not published a key, other nodes drop the pod traffic to it. `keelson status` names the node.
+- A node drops packets for pod IPs that would leave on another device, even if you add a route for them.
+- A node drops unencrypted packets from other machines that have a pod IP as their source or destination.
+
+## Limits
+
+- WireGuard does not carry traffic between the hosts' own addresses, which includes pods that use `hostNetwork` and
+  connections from a host to the node ports of another host. It also does not carry traffic to hosts that have no `node`
+  role. Keelson's own components use TLS for these connections.
+- Nodes must reach each other at their node IPs, without NAT.
+- With CNI plugins, the routes between nodes use WireGuard, but the node agent adds no rules that drop unencrypted packets.
+- The public key of a deleted Node stays in the store, but is not used. To remove it, run
+  `keelson store del /network/wireguard/NODE`.
 
 """#),
   ManualPage(topic: "network-policies", aliases: [], chapter: "Networking", title: "Network policies", text: #"""
@@ -4553,6 +4644,101 @@ changes or deletes a table, the node agent restores it within 10 s.
   reach its node through an IPv6 link-local address. If the plugin connects pods to a bridge, the pod can also reach
   other pods through link-local addresses or broadcast.
 - With CNI plugins, Keelson does not prevent a pod from spoofing its source IP.
+
+"""#),
+  ManualPage(topic: "cni", aliases: [], chapter: "Networking", title: "CNI plugins", text: #"""
+# CNI plugins
+
+Replace the built-in pod network with CNI plugins, for example to limit the bandwidth of pods or to connect them to a
+bridge. Keelson implements version 1.1 of the CNI specification. The built-in pod network is also available as a plugin.
+
+## Limit the bandwidth of pods
+
+Install the package `containernetworking-plugins`, and save this configuration as `/etc/cni/net.d/10-pods.conflist`:
+
+```json
+{"cniVersion": "1.0.0", "name": "pods", "plugins": [
+  {"type": "keelson", "capabilities": {"ipRanges": true, "portMappings": true},
+   "clusterCIDRs": ["10.244.0.0/16"], "nonMasqueradeCIDRs": ["10.243.0.0/24"]},
+  {"type": "bandwidth", "capabilities": {"bandwidth": true}}]}
+```
+
+```sh
+keelson up --agent-flag cni-conf-dir=/etc/cni/net.d
+kubectl run web --image=nginx --annotations kubernetes.io/egress-bandwidth=10M
+```
+
+The annotations `kubernetes.io/ingress-bandwidth` and `kubernetes.io/egress-bandwidth` specify bits per second, from `1k`
+to `1P`. They are read when the pod's network is set up. If no plugin has the capability `bandwidth`, or the pod uses the
+built-in pod network or the host network, the pod gets the warning event `BandwidthNotEnforced`.
+
+## How the node agent calls plugins
+
+The node agent uses the alphabetically first `.conflist`, `.conf` or `.json` file in `--cni-conf-dir`, and rereads it for
+each new pod. CHECK and DEL use the pod's original configuration. Plugins can request the capabilities `portMappings`,
+`bandwidth` and `ipRanges` (the node's pod range).
+
+| Operation | Minimum `cniVersion` | When it runs | If it fails |
+|---|---|---|---|
+| ADD | any | When a pod starts | The pod's status shows the error. The agent calls DEL and retries. |
+| DEL | any | When a pod is removed | The agent retries. |
+| STATUS | 1.1.0 | Every 5 s, and every second while it fails | The node is `NotReady`. |
+| CHECK | 0.4.0 | After the agent starts, then every 5 minutes, unless `disableCheck` is set | The pod gets the warning event `NetworkCheckFailed` and keeps running. |
+| GC | 1.1.0 | At the same times as CHECK, unless `disableGC` is set | The agent logs the error. |
+
+The node is also `NotReady` while the configuration is missing or invalid, or a plugin is not installed.
+`kubectl describe node` shows the reason. A DaemonSet that uses `hostNetwork` and tolerates the taint
+`node.kubernetes.io/not-ready` still starts, so it can install the configuration. For an example, see
+`Fixtures/samples/network-plugin.yaml` in the repository.
+
+- STATUS has a timeout of 5 s, and the other operations of one minute. To stop the retries of DEL, delete
+  `/var/lib/keelson/nodes/NODE/pods/UID/sandbox/attachment` (the default path).
+- GC releases the resources of all containers that are not pods of this host's nodes. If another runtime, such as Podman,
+  uses the same network, set `disableGC`.
+- For Services and routing between nodes to work, the plugins must allocate pod IPs from the node's pod range.
+- Configure the MTU and masquerading in the plugins. With the plugin option `ipMasq`, pods on other nodes see the node's
+  IP instead of the sending pod's IP.
+- If the plugins set up routing between nodes, start the proxy with `--pod-routes=false`.
+
+## The keelson plugin
+
+The plugin `keelson` creates the same interfaces, routes and nftables rules as the built-in pod network. It supports
+`cniVersion` 0.3.0 to 1.1.0. The node agent needs no installed copy. For another runtime, link the `keelson` program into
+that runtime's plugin directory, such as `/opt/cni/bin`. The plugin requires the `nft` program, but no running cluster.
+
+| Field | Default | Description |
+|---|---|---|
+| `podCIDRs` | the capability `ipRanges` | The node's IPv4 pod range and, optionally, its IPv6 range |
+| `clusterCIDRs` | `podCIDRs` | The pod ranges of the whole cluster; traffic to them is not masqueraded |
+| `nonMasqueradeCIDRs` | none | Other destinations that are not masqueraded, such as the nodes |
+| `serviceCIDRs` | 10.96.0.0/16 | The Service ranges; host ports are not open on these addresses |
+| `overlay` | `none` | The value of the proxy's `--overlay` flag; other values than `none` require `mtu` |
+| `mtu` | the MTU of the outbound route | The MTU of pods |
+| `dataDir` | /run/cni/keelson | The directory for the plugin's state |
+| `mode` | `routed` | `routed` or `arp-suppression`, which uses only `dataDir` |
+
+## Connect pods to a bridge
+
+With this configuration, the pods of a node share one layer 2 network. Run `modprobe br_netfilter` first, because
+Services and network policies require it. The node agent enables the sysctl `bridge-nf-call-iptables`.
+
+```json
+{"cniVersion": "1.0.0", "name": "pods", "plugins": [
+  {"type": "bridge", "isGateway": true, "hairpinMode": true, "capabilities": {"ipRanges": true},
+   "ipam": {"type": "host-local", "routes": [{"dst": "0.0.0.0/0"}]}},
+  {"type": "keelson", "mode": "arp-suppression"}]}
+```
+
+A bridge sends every ARP request to every pod. With `arp-suppression`, a pod receives only the requests for its own IP,
+and the gratuitous ARP requests of other pods on the bridge.
+
+## Limits
+
+- All plugin settings must be in one configuration file.
+- After `nft flush ruleset`, the `keelson` plugin restores its rules only when the next pod is added, and does not
+  restore host ports. CHECK reports the missing tables.
+- With `arp-suppression`, other pods cannot resolve an additional IP that a pod assigns to itself. Other broadcasts and
+  IPv6 neighbor discovery are not filtered, and the kernel still copies each request before the rule drops it.
 
 """#),
   ManualPage(topic: "dual-stack", aliases: [], chapter: "Networking", title: "IPv4/IPv6 dual-stack", text: #"""
@@ -4661,6 +4847,7 @@ keelson up --firewall-rules off     # remove the rules, and manage the firewall 
 | Any address | NodePort and LoadBalancer Services, and the `hostPort` of a pod | `KEELSON-FORWARD`; with IPVS also `KEELSON-SERVICES` |
 | Pods | Cluster IPs, cluster DNS, the API server, TCP port 10250, and the ports of enabled add-ons | `KEELSON-INPUT` |
 | The cluster's other hosts | The cluster's ports (`keelson help hosts`) | `KEELSON-INPUT` |
+| BGP peers (`--bgp-peer`) | TCP port 179 | `KEELSON-INPUT` |
 | Any address, while a join token is valid | TCP port 6444 of control plane hosts | `KEELSON-INPUT` |
 | This host | Pods, cluster IPs, and the cluster's ports on other hosts | `KEELSON-OUTPUT` |
 
@@ -4868,6 +5055,9 @@ cluster created with `keelson init` listens on each host's address, on these por
 | UDP 6444 | Failover of the API's virtual IP (`--api-address`) | The shared key `pki/cluster.key` | Control plane hosts |
 | TCP 10250 | Node agent: logs, exec, metrics | `agent-ca` certificate or token (`keelson help kubelet-api`) | Control plane hosts, and pods that collect metrics |
 | UDP 8472 | VXLAN, with `--overlay vxlan` | **None** | Nodes only |
+| IP protocol 4 | IP-in-IP, with `--overlay ipip` | **None** | Nodes only |
+| UDP 51871 | WireGuard, with `--overlay wireguard` | The nodes' public keys | Nodes |
+| TCP 179 | BGP, with `--bgp-peer` | **None**; nodes accept no routes | The BGP peers only |
 | TCP 10256 | Health of the service proxy; `keelson up` also opens this port on all addresses | **None** | External load balancers |
 | TCP 10249, 9153 | Metrics of the service proxy and DNS server | **None** | Monitoring only |
 
@@ -4903,7 +5093,8 @@ token that lets store hosts or control plane hosts join, the default is 2 hours.
 | Data | Encrypted |
 |---|---|
 | Connections to the store, API servers, node agents and the bootstrap server | Yes, with TLS |
-| Traffic between pods, including VXLAN; DNS queries; metrics on unauthenticated ports | No |
+| Traffic between the pods of different nodes | Only with `--overlay wireguard` (`keelson help wireguard`) |
+| DNS queries; metrics on unauthenticated ports | No |
 | The store's files on disk | Only if you enable encryption at rest: `keelson help encryption` |
 | Store backups (snapshots) | No, even with encryption at rest |
 | CA keys in the store of a multi-host cluster | Yes, with `pki/cluster.key`, which only control plane hosts have |
@@ -6015,7 +6206,7 @@ Each role can also read the keys that it can write.
 
 | Role | Reads | Writes |
 |---|---|---|
-| `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, and individually granted keys | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
+| `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, and individually granted keys | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat`, `/network/wireguard/{cn}` |
 | `controller-manager` | `/election/` | All resource types under `/registry/`; `/nodes/`, `/network/`, `/allocations/`; its controllers' keys under `/election/` |
 | `scheduler` | `/election/`, Nodes, Namespaces, LimitRanges, ResourceQuotas, PriorityClasses, RuntimeClasses, StorageClasses, webhook configurations, admission policies and their bindings | Pods, PersistentVolumeClaims, PersistentVolumes, PodDisruptionBudgets, Events; the schedulers' keys under `/election/` |
 | `apiserver` | `/election/`, `/nodes/`, `/network/policy/` | `/registry/`, `/allocations/`, `/page/` |
@@ -6240,7 +6431,7 @@ kubectl get nodes
 ## Firewall
 
 - The cluster's hosts can reach each other on TCP ports 2379, 2380, 2381, 6443, 6444 and 10250, and on UDP port 6444.
-  With `--overlay vxlan`, they also need UDP port 8472 (`keelson help hosts`). Keelson opens these ports in iptables,
+  With `--overlay`, they also need the port of the overlay (`keelson help hosts`). Keelson opens these ports in iptables,
   ufw and firewalld on the hosts (`keelson help firewalls`), but not in network firewalls or cloud security groups.
 - Your firewall blocks outside access to all of Keelson's ports except 6443 (the Kubernetes API).
 
@@ -6817,6 +7008,9 @@ In iptables, ufw and firewalld, Keelson opens the following ports to traffic fro
 | UDP 6444 | `control-plane` | Electing the holder of the API virtual IP |
 | TCP 10250 | `node` | The kubelet API: pod logs, exec, attach, port forwarding and metrics |
 | UDP 8472 | `node` | VXLAN, with `--overlay vxlan` |
+| IP protocol 4 | `node` | IP-in-IP, with `--overlay ipip` |
+| UDP 51871 | `node` | WireGuard, with `--overlay wireguard` |
+| TCP 179 | `node` | BGP, from the routers in `--bgp-peer` |
 
 ## Limits
 
@@ -8339,6 +8533,7 @@ cat > roles.json << END
 {"roles": [{"name": "node", "permissions": [
   {"key": "/nodes/{cn}/actual/", "prefix": true, "access": "readwrite"},
   {"key": "/nodes/{cn}/heartbeat", "access": "readwrite"},
+  {"key": "/network/wireguard/{cn}", "access": "readwrite"},
   {"key": "/nodes/{cn}/", "prefix": true, "access": "read"},
   {"key": "/network/", "prefix": true, "access": "read"},
   {"grants": "/nodes/{cn}/grants", "access": "read"}]}]}
@@ -11215,7 +11410,7 @@ those programs:
 | Store clients | kube-apiserver, Patroni with PostgreSQL, etcd3gw, tooz and the etcd Go client |
 | API | Recorded responses of Kubernetes 1.33 and 1.34, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
 | Nodes | runc, crun, AppArmor, docker-registry and CNI plugins; systemd on a Debian system created with debootstrap |
-| Networking | nft, ipvsadm on the Debian kernel in QEMU, haproxy, dig, glibc and musl |
+| Networking | nft, ipvsadm on the Debian kernel in QEMU, haproxy, BIRD, wg, dig, glibc and musl |
 | Add-ons | Chromium, Prometheus, git, buildah, skopeo, docker-compose, and the Marathon and Mesos clients from PyPI |
 
 The Kubernetes 1.33 conformance suite is not part of CI. In a manual run on `keelson up --nodes 2`, 417 of 419 tests
