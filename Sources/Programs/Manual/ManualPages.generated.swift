@@ -2946,8 +2946,9 @@ it is never lost.
 ## Limits
 
 - Only pod readiness decides whether a rollout is healthy, so give the pods a readiness probe. As in Kubernetes, a
-  crashing pod that becomes ready after each restart counts as progress and extends the progress deadline. A crashing
-  canary (the first pod that gets changed ConfigMap or Secret data) does not extend the deadline.
+  crashing pod that becomes ready after each restart counts as progress and extends the progress deadline. With
+  `rollout-on-change`, one pod tests the new ConfigMap or Secret data first. If that pod keeps crashing, it does not
+  extend the deadline.
 - The ConfigMap and Secret copies that `rollout-on-change` creates count toward resource quotas. If a copy cannot be
   created, the Deployment still scales but does not roll out changes. Its `Progressing` condition shows the reason.
 - After you change a Secret, the copies that `rollout-on-change` made for earlier revisions still contain the old data.
@@ -3882,8 +3883,8 @@ keeps the previous rules.
   mode, nodes also reply to ARP requests for cluster IPs, unless `net.ipv4.conf.all.arp_ignore` is 1.
 - Any user who can set `externalIPs` can intercept the cluster's traffic to those addresses. External IPs inside the pod
   range or the Service range are ignored.
-- If two Services use the same address and port, a node port takes precedence over other address types. If neither
-  Service uses the port as a node port, the older Service receives the traffic.
+- If one Service's node port has the same address and port as another Service's external IP, the node port gets the
+  traffic. If neither Service uses the port as a node port, the older Service receives the traffic.
 - On each node, one Service can have up to 50,000 combinations of IP address and port, 250,000 endpoints, and 5,000
   source ranges. Each endpoint counts once for every such combination. For example, it counts twice if the Service has
   two IP addresses and one port. The proxy ignores entries beyond these limits and logs a warning.
@@ -4394,8 +4395,8 @@ because any user who can edit the Service can set them.
 
 ### Retries and timeouts
 
-- Your provider program runs once each time the JSON input for a load balancer changes. Calls for the same load balancer
-  never overlap. Keelson does not detect changes that you make directly in the cloud.
+- Keelson runs your load balancer provider program again whenever the JSON that it passes to the program changes. Calls
+  for the same load balancer never overlap. Keelson does not detect changes that you make directly in the cloud.
 - A call fails if your provider program exits with a nonzero code. The last line of the program's standard error appears
   in an Event and in the output of `keelson why` for the Service.
 - Keelson retries a failed call to your provider program with a backoff from 1 s to 5 minutes. If the load balancer has

@@ -39,7 +39,7 @@ extension Command {
     flags.declare(
       "from-host", .boolean,
       help:
-        "build the image from the executables on this host that you list as arguments (required)")
+        "required flag: copy the PROGRAM arguments from this host into the image")
     return flags
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in
