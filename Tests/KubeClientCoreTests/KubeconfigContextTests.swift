@@ -29,7 +29,7 @@ import Testing
   @Test(arguments: [
     ("token: t", "nowhere", "context \"nowhere\" not found"),
     ("token: t", "broken", "cluster \"other\" not found"),
-    ("exec: {command: login}", "work", "\"exec\" is not supported"),
+    ("exec: {command: login}", "work", "the field \"exec\" is not supported"),
     ("client-key: k", "work", "client-certificate and client-key must be set together"),
     ("client-key-data: '%'", "work", "client-key-data is not valid base64"),
   ])
