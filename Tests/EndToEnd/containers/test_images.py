@@ -141,8 +141,9 @@ class Images(lab.Case):
         self.registry.image("base", BUSYBOX)
         self.cluster.keelson("image", "pull", "fickle.test/base")
         for name, layer in layers.items():
-            config = {"architecture": "s390x"} if name == "foreign" else {}
-            self.registry.image(name, BUSYBOX, layer, moods=name, **config)
+            image = self.registry.image(name, BUSYBOX, layer, moods=name)
+            if name == "foreign":
+                self.registry.index(name, s390x=image)
             self.job(name, f"fickle.test/{name}")
         for name, reason in cases.items():
             self.wait_failure(name, reason)
