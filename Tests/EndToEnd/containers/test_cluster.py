@@ -194,12 +194,21 @@ class Runtimes(lab.Case):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)
         lab.run("mount", "-t", "tmpfs", "-o", "size=1g", "disk", folder)
         self.addCleanup(lab.run, "umount", folder)
-        hide = f'mount --bind /dev/null {lab.need("runc", "runc")} && exec "$@"'
+        hide = "".join(f"mount --bind /dev/null {lab.need(name, name)} && " for name in ("runc", "crun")) + 'exec "$@"'
         said = lab.run("unshare", "--mount", "sh", "-c", hide, "-", lab.KEELSON, "up",
                        "--dir", folder, "--members", "1", "--nodes", "0").stdout
         lab.run(lab.KEELSON, "down", "--purge", "--dir", folder)
         self.assertEqual((os.path.ismount(folder), os.listdir(folder)), (True, []))
         self.assertRegex(said, "process: pods run directly on the host because containers cannot start: .*apt-get install .*runc")
+
+    def test_crun_replaces_runc_only_on_cgroups_that_it_supports(self):
+        folder = tempfile.mkdtemp(dir=lab.SCRATCH)
+        hide = f'mount --bind /dev/null {lab.need("runc", "runc")} && exec "$@"'
+        said = lab.run("unshare", "--mount", "sh", "-c", hide, "-", lab.KEELSON, "up",
+                       "--dir", folder, "--members", "1", "--nodes", "0").stdout
+        lab.run(lab.KEELSON, "down", "--purge", "--dir", folder)
+        is_hybrid = lab.run("cat", "/sys/fs/cgroup/unified/cgroup.controllers", check=False).stdout.strip()
+        self.assertRegex(said, "crun does not support .* hybrid cgroups" if is_hybrid else "runtime +containers\n")
 
     def test_flags_that_make_no_sense_are_refused_before_anything_is_made(self):
         folder = f"{lab.SCRATCH}/never"

@@ -22,7 +22,9 @@ public struct OCIRuntime: Sendable {
     Result { () throws(HostFailure) in
       try checkHost(nodeFolder: nodeFolder)
       let path = try path(of: handlers.resolved(isInstalled: isInstalled).defaultProgram)
-      return OCIRuntime(path: path, version: try version(of: path))
+      let runtime = OCIRuntime(path: path, version: try version(of: path))
+      if runtime.version.hasPrefix(bytes: "crun:") { try checkCgroupsForCrun() }
+      return runtime
     }
   }
 
@@ -79,6 +81,15 @@ public struct OCIRuntime: Sendable {
         "\(nodeFolder) is on overlayfs, which cannot store container root file systems: "
           + "choose a directory on another file system")
     }
+  }
+
+  /// crun fails to create any container if both cgroup versions have controllers.
+  private static func checkCgroupsForCrun() throws(HostFailure) {
+    let hierarchy = try trying(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
+    guard hierarchy.mode == .hybrid, !hierarchy.unifiedControllers.isEmpty else { return }
+    throw HostFailure(
+      "crun does not support this host's hybrid cgroups; use runc (on Debian: apt-get install runc)"
+    )
   }
 
   private static func version(of path: String) throws(HostFailure) -> String {
