@@ -114,7 +114,7 @@ class Registry(RegistryCase):
         self.addCleanup(lab.run, "nft", "delete table ip blocked")
         done = self.cluster.keelson("addon", "enable", "registry", "--timeout=5s", check=False)
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn(f"cannot connect to {ADDRESS}:{PULL_PORT}", done.stderr)
+        self.assertIn(f"cannot connect to its Service at {ADDRESS}:{PULL_PORT}", done.stderr)
 
     def test_another_node_pulls_what_skopeo_and_keelson_push(self):
         self.skopeo_push("team/app:1")
