@@ -193,7 +193,7 @@ class Joined(machines.Case):
         }.items():
             self.assertIn(said, host.fails(wrong))
         self.assertIn("is already in use", host.fails(f"keelson init --api-address {self.nodes[0].address}"))
-        host.run("rm $(command -v runc) $(command -v nft)")
+        host.run("rm $(command -v runc) $(command -v crun) $(command -v nft)")
         self.assertIn("apt-get install -y runc nftables", host.fails(line))
         lab.until(lambda: "has expired" in host.fails(ended), "the token's end")
         self.first.run(f"keelson token delete {id}")
