@@ -214,7 +214,7 @@ class Joined(machines.Case):
             self.first.kubectl("delete", f"pod/guest-{roles}", "--force", "--ignore-not-found")
         host.join(self.first)
         host.run("keelson certs renew")
-        self.assertIn("'keelson reset' on that host", self.first.fails("keelson hosts remove guest"))
+        self.assertIn("run 'keelson reset' on it", self.first.fails("keelson hosts remove guest"))
         self.first.run("keelson hosts remove guest --force")
         lab.until(lambda: not any("keelson" in line for line in host.traces() - clean), host.traces)
         for command in "keelson certs renew", "keelson up":
