@@ -120,7 +120,7 @@ extension Conformance {
         let refused = try await setting.apply("-f", folder)
         #expect(
           refused.errors.hasPrefix("error: \(folder)/kustomization.yaml is a kustomization file")
-            && refused.errors.contains("with -k"), "\(refused)")
+            && refused.errors.contains("use -k"), "\(refused)")
         let rest = try await setting.apply("-f", folder, "--skip-unknown-kinds")
         #expect(rest.output == "configmap/one unchanged\nconfigmap/two unchanged\n", "\(rest)")
         // The user's own kubectl builds; this one says what it was asked.
