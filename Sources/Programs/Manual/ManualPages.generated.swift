@@ -8834,6 +8834,16 @@ medians, from the create request until the pod is ready.
 | PSS of the supervisor process of one pod | 462 KiB | 400 KiB for conmon and a pause process |
 | CPU use of a node with 110 idle pods | 0.5% of one core | |
 
+## Image pulls
+
+`KEELSON=.build/release/keelson Bench/pullbench.py` pulls and unpacks a 400 MiB image from a registry on loopback. The
+times are medians of three pulls. The benchmark also checks that both programs unpack the same files.
+
+| Measurement | Keelson | containerd 1.6.20 |
+|---|---|---|
+| Elapsed time | 10.4 s | 19.0 s |
+| CPU time | 13.6 s | 20.6 s |
+
 ## Services, DNS and network policies
 
 `swift run -c release netbench` measures the service proxy in nftables mode, the DNS server and 200 network policies.
@@ -8879,7 +8889,6 @@ Run each of these tests with `Tests/EndToEnd/run --whole TEST`.
 |---|---|
 | `Bench/compare.py 'OLD COMMAND' 'NEW COMMAND'` | Runs a benchmark for two builds at the same time, and prints the ratios |
 | `Bench/buildbench.py OLD NEW` | Compares the CPU time of clean release builds of two commits |
-| `Bench/pullbench.py` | Compares the time to pull and unpack a 400 MiB image with containerd |
 | `swift run -c release httpbench` | Measures the server CPU time of one HTTP/2 request |
 | `swift run -c release registrybench` | Measures the CPU time to validate and prepare one write of an object |
 | `Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs` | Compares the IPVS proxy with `ipvsadm`, in QEMU |
