@@ -15,7 +15,7 @@ public struct MetadataLayerPlan {
   /// The layers that overlayfs merges for a directory, the highest first.
   private var merged: [TarPath: [Int]]
 
-  /// What a layer has at a path.
+  /// The result of looking up a path in a layer.
   public enum Found: Equatable, Sendable {
     case nothing
     /// The entry has the directory's path without symbolic links, and no extended attributes.

@@ -11,7 +11,7 @@ extension ClusterPlan {
       network.overlay, network.bgp, families: network.ipv6 == nil ? [.v4] : [.v4, .v6])
   }
 
-  /// What this host lacks for the overlay and for BGP.
+  /// The missing kernel modules and programs that the overlay and BGP require on this host.
   var routingProblems: [CommandError] {
     guard !nodes.isEmpty else { return [] }
     var problems: [CommandError] = []
