@@ -1130,7 +1130,7 @@ import PackageDescription
 
 let package = Package(
   name: "greeter",
-  dependencies: [.package(url: "URL/keelson.git", from: "0.1.5")],
+  dependencies: [.package(url: "URL/keelson.git", from: "0.1.6")],
   targets: [
     .executableTarget(name: "greeter", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")])
   ])
@@ -7164,7 +7164,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.5`.
+node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.6`.
 
 ## Version skew policy
 
