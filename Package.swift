@@ -238,7 +238,7 @@ let table = [
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
     ]),
-  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON"]),
+  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "ImageStoreCore"]),
   Row(
     "Cluster", "Cluster", .shell,
     [
@@ -326,7 +326,7 @@ let tests: [String: [String]] = [
   "DockerCoreTests": [],
   "EtcdAPITests": ["Linux"],
   "EventLoopTests": [],
-  "FuzzTests": ["HTTP"],
+  "FuzzTests": ["HTTP", "ClusterCore"],
   "HTTPTests": [],
   "ImageStoreCoreTests": [],
   "InformersTests": [],

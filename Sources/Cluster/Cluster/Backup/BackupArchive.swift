@@ -1,0 +1,127 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// A backup archive whose checksums have been verified. It keeps the file open.
+final class BackupArchive {
+  struct Entry: Hashable, Sendable {
+    let path: String
+    var sizeBytes: UInt64 = 0
+  }
+
+  let name: String
+  let sizeBytes: UInt64
+  let manifest: BackupManifest
+  let entries: [Entry]
+  /// The files of the cluster directory, by relative path.
+  let clusterFiles: [String: Bytes]
+  private let reader: BackupReader
+
+  private static let clusterFilesBytesMax = 64 << 20
+
+  var isEncrypted: Bool { reader.makeKey != nil }
+
+  /// Reads and verifies the whole file. Prints the progress if `steps` is given.
+  convenience init(path: String, passphrase: BackupPassphrase?, steps: Steps?) throws {
+    var keys: [BackupKeyParameters: SymmetricKey] = [:]
+    let makeKey = passphrase.map { passphrase in
+      { (parameters: BackupKeyParameters) in
+        let key = keys[parameters] ?? passphrase.key(parameters)
+        keys[parameters] = key
+        return key
+      }
+    }
+    try self.init(path: path, name: path, makeKey: makeKey, steps: steps)
+  }
+
+  init(
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> SymmetricKey)?, steps: Steps?
+  ) throws {
+    let reader = try BackupReader(path: path, name: name, makeKey: makeKey, steps: steps)
+    var entries: [Entry] = []
+    var files: [String: Bytes] = [:]
+    var (entry, contents, room) = (Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax)
+    manifest = try reader.read(step: "verifying") { event in
+      let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
+      switch event {
+      case .begin(let path): entry = Entry(path: path)
+      case .contents(let bytes):
+        entry.sizeBytes += UInt64(bytes.count)
+        guard isClusterFile else { return }
+        room -= bytes.count
+        guard room >= 0 else { throw BackupArchiveError.damaged("\(entry.path) is too large") }
+        contents.write(bytes)
+      case .end:
+        entries.append(entry)
+        guard isClusterFile else { return }
+        files[String(entry.path.dropFirst(BackupFormat.clusterPrefix.count))] = contents.take()
+      }
+    }
+    (self.name, self.reader, self.entries) = (name, reader, entries)
+    (sizeBytes, clusterFiles) = (reader.sizeBytes, files)
+  }
+
+  /// Reads the file again, and passes on the entries whose paths start with `prefix`. Throws at
+  /// the end if the file has changed, so the caller must not commit anything before it returns.
+  func read(prefix: String, _ body: (BackupDecoder.Event) throws -> Void) throws {
+    var isWanted = false
+    let again = try reader.read(step: "extracting") { event in
+      if case .begin(let path) = event { isWanted = path.hasPrefix(bytes: prefix) }
+      if isWanted { try body(event) }
+    }
+    guard again == manifest else { throw CommandError("\(name) changed while it was being read") }
+  }
+}
+
+/// Passes an open file through a `BackupDecoder`.
+private final class BackupReader {
+  let sizeBytes: UInt64
+  let makeKey: ((BackupKeyParameters) -> SymmetricKey)?
+  private let name: String
+  private let file: FileDescriptor
+  private let steps: Steps?
+
+  init(
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> SymmetricKey)?, steps: Steps?
+  ) throws {
+    do throws(Errno) {
+      file = try Files.open(path, [.read, .nonblocking])
+      sizeBytes = try file.status().size
+    } catch {
+      throw CommandError("cannot read the backup \(name): \(error)")
+    }
+    (self.name, self.makeKey, self.steps) = (name, makeKey, steps)
+  }
+
+  func read(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws -> BackupManifest {
+    var decoder = BackupDecoder(makeCipher: makeKey.map { make in { make($0) } }) {
+      Digest(.sha256)
+    }
+    var progress = BackupProgress(step, steps: steps, totalBytes: sizeBytes)
+    var offset: UInt64 = 0
+    do {
+      while true {
+        var events: [BackupDecoder.Event] = []
+        let piece = try piece(at: offset)
+        let manifest = piece.isEmpty ? try decoder.finish(into: &events) : nil
+        try decoder.receive(piece, into: &events)
+        try events.forEach(body)
+        if let manifest { return manifest }
+        offset += UInt64(piece.count)
+        progress.add(piece.count)
+      }
+    } catch let error as BackupArchiveError {
+      throw CommandError("cannot read the backup \(name): \(error)", advice: error.advice)
+    }
+  }
+
+  private func piece(at offset: UInt64) throws -> Bytes {
+    do {
+      return try file.read(1 << 20, at: offset)
+    } catch {
+      throw CommandError("cannot read the backup \(name): \(error)")
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import ClusterCore
+public import CommandKit
+import EventLoop
+import Linux
+
+extension Command {
+  public static let backup = Command(
+    "backup", summary: "Back up the cluster's store, keys and settings to one file.",
+    operands: .files
+  ) {
+    var flags = FlagSet.ofCluster("keelson backup", operands: "[FILE]")
+    flags.declare(
+      "passphrase-file", .text,
+      help: "file with a passphrase or a random key with which the backup is encrypted")
+    flags.declare("overwrite", .boolean, help: "replace FILE if it exists")
+    flags.declare(
+      "verify", .boolean, help: "verify and describe the backup in FILE instead of writing one")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        guard values.operands.count <= 1 else { throw BadFlag("expected at most one file") }
+        let (steps, passphrase) = (Steps(), try values.backupPassphrase())
+        if values.boolean("verify") {
+          guard let path = values.operands.first else { throw BadFlag("--verify: expected a file") }
+          say(try BackupArchive(path: path, passphrase: passphrase, steps: steps).summary)
+          return 0
+        }
+        let directory = try ClusterDirectory(clusterPath(values))
+        let backup = ClusterBackup(
+          plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
+          passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
+        let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
+        let archive = try await backup.write(to: path)
+        steps.heading(archive.summary)
+        return 0
+      }
+    }
+  }
+}
+
+/// Returns an absolute path. A directory, or the working directory, gets a name with the time.
+private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String {
+  guard operand != "-" else { throw BadFlag("a backup cannot be written to standard output") }
+  let path = operand ?? "."
+  switch (try? Files.status(path))?.kind {
+  case .folder:
+    let time = Machine.wallTime().rfc3339.filter { $0 != "-" && $0 != ":" }
+    return try resolvedFolder(path) + "/keelson-\(time).tar" + (isEncrypted ? ".enc" : "")
+  case nil, .file: return try absolutePath(path)
+  default: throw CommandError("cannot create the backup \(path): it is not a regular file")
+  }
+}
+
+extension BackupArchive {
+  /// Describes the archive to the user.
+  var summary: String {
+    func size(_ prefix: String) -> String {
+      mebibytes(entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
+    }
+    let hasVolumes = entries.contains { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }
+    let protection =
+      isEncrypted ? "yes" : "no; the file contains all Secrets and the private keys of the CAs"
+    return """
+      Backup:     \(name) (\(mebibytes(sizeBytes)), verified)
+      Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
+      Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))
+      Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)
+      Volumes:    \(hasVolumes ? size(BackupFormat.volumesPrefix) : "not included")
+      Encrypted:  \(protection)
+      """
+  }
+}

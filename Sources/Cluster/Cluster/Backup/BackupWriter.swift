@@ -1,0 +1,94 @@
+import Base
+public import ClusterCore
+import CommandKit
+public import Crypto
+import Linux
+
+/// Writes a backup archive. The file gets its name only after it is complete, synced and verified.
+final class BackupWriter {
+  private let path: String
+  private let partialPath: String
+  private let file: FileDescriptor
+  private let key: SymmetricKey?
+  private let steps: Steps?
+  private var encoder: BackupEncoder
+  private var progress: BackupProgress
+
+  /// The suffix of an archive that is being written, or whose writer was killed.
+  static let partialSuffix = ".partial"
+
+  init(path: String, manifest: BackupManifest, passphrase: BackupPassphrase?, steps: Steps?) throws
+  {
+    let parameters = BackupKeyParameters(salt: SecureRandom.bytes(BackupKeyParameters.saltBytes))
+    let key = passphrase?.key(parameters)
+    // Each writer has a file of its own, so that it never writes into another's archive.
+    let partialPath = "\(path).\(Hex.encode(SecureRandom.bytes(4)))\(Self.partialSuffix)"
+    do throws(Errno) {
+      file = try Files.open(partialPath, [.write, .create, .exclusive], mode: 0o600)
+    } catch {
+      throw CommandError("cannot create the backup \(path): \(error)")
+    }
+    (self.path, self.partialPath, self.key, self.steps) = (path, partialPath, key, steps)
+    encoder = BackupEncoder(manifest, key: key.map { (parameters, $0) }) { Digest(.sha256) }
+    progress = BackupProgress("writing", steps: steps)
+  }
+
+  deinit {
+    // The file no longer exists after `finish`. Otherwise, an earlier error is being reported.
+    try? Files.remove(partialPath)
+  }
+
+  /// Ends the current entry and starts another. Its size does not have to be known.
+  func begin(_ entryPath: String) throws {
+    try encoder.begin(entryPath)
+    try flush()
+  }
+
+  /// Appends to the current entry.
+  func write(_ bytes: Bytes) throws {
+    encoder.write(bytes)
+    progress.add(bytes.count)
+    try flush()
+  }
+
+  /// Completes the archive, verifies it by reading it back, and renames it.
+  func finish(overwrites: Bool) throws -> BackupArchive {
+    try encoder.finish()
+    try flush()
+    try writing { () throws(Errno) in try file.sync() }
+    let archive = try BackupArchive(
+      path: partialPath, name: path, makeKey: key.map { key in { _ in key } }, steps: steps)
+    // Unlike a rename, a link fails if the name exists. Some file systems have no links.
+    if overwrites || (try? Files.makeHardLink(path, to: partialPath)) == nil {
+      if !overwrites { try Self.requireUnused(path) }
+      try writing { () throws(Errno) in try Files.rename(partialPath, to: path) }
+    } else {
+      try writing { () throws(Errno) in try Files.remove(partialPath) }
+    }
+    try writing { () throws(Errno) in try Files.syncFolder(Files.folder(of: path)) }
+    return archive
+  }
+
+  static func requireUnused(_ path: String) throws {
+    guard (try? Files.status(path, followLinks: false)) != nil else { return }
+    throw CommandError(
+      "cannot create the backup \(path): the file already exists",
+      advice: "choose another name, or use --overwrite")
+  }
+
+  private func flush() throws {
+    for piece in encoder.takeOutput() { try writing { () throws(Errno) in try file.write(piece) } }
+  }
+
+  private func writing(_ body: () throws(Errno) -> Void) throws {
+    do {
+      try body()
+    } catch {
+      throw CommandError("cannot write the backup \(path): \(error)")
+    }
+  }
+}
+
+extension Digest: BackupHasher {}
+
+extension SymmetricKey: BackupCipher {}

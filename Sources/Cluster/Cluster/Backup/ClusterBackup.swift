@@ -1,0 +1,126 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EtcdAPI
+import EventLoop
+import Linux
+import StoreClient
+
+/// Writes a verified backup archive of a running cluster.
+struct ClusterBackup {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  var passphrase: BackupPassphrase?
+  /// Whether an existing file is replaced.
+  var overwrites = false
+  /// Prints the progress, if set.
+  var steps: Steps?
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+
+  /// `addEntries` can add entries below `BackupFormat.volumesPrefix`.
+  func write(
+    to path: String, addEntries: (BackupWriter) async throws -> Void = { _ in }
+  ) async throws -> BackupArchive {
+    // Only a control plane host can decrypt the private keys of the CAs.
+    if !plan.hasAuthorityKeys { try plan.requireControlPlane() }
+    if !overwrites { try BackupWriter.requireUnused(path) }
+    let (endpoint, revision) = try await newestMember()
+    let manifest = BackupManifest(
+      version: ProductVersion.text, created: Machine.wallTime(), cluster: plan.token,
+      host: try plan.membership?.host.name ?? Machine.hostName(), directory: directory.path,
+      revision: revision)
+    let writer = try BackupWriter(
+      path: path, manifest: manifest, passphrase: passphrase, steps: steps)
+    let store = HostStore(try access.client([endpoint]))
+    try await store.closing { try await writeSnapshot(from: store.client, to: writer) }
+    steps?.done("store", "saved revision \(revision) from \(endpoint)")
+    // The files are read second, so that the host history includes every host in the snapshot.
+    for (name, contents) in try directory.withFilesLocked(clusterFiles) {
+      try writer.begin(BackupFormat.clusterPrefix + name)
+      try writer.write(contents)
+    }
+    try await addEntries(writer)
+    return try writer.finish(overwrites: overwrites)
+  }
+
+  /// Returns the member that has applied the most entries. This does not require a quorum.
+  private func newestMember() async throws -> (endpoint: String, revision: Int64) {
+    var statuses: [(endpoint: String, response: StatusResponse)] = []
+    var failure = ""
+    for endpoint in plan.endpoints {
+      let client = try access.client([endpoint], timeout: .seconds(2))
+      do throws(StoreError) {
+        statuses.append((endpoint, try await client.status()))
+      } catch {
+        failure = error.description
+      }
+      await client.close()
+    }
+    // A member that still runs with the data from before a restore has a lower revision.
+    func rank(_ status: StatusResponse) -> (Int64, UInt64) {
+      (status.header?.revision ?? 0, status.raftAppliedIndex)
+    }
+    guard let newest = statuses.max(by: { rank($0.response) < rank($1.response) }) else {
+      throw CommandError(
+        "cannot back up the cluster: no store member is responding: \(failure)",
+        advice: "start the cluster with 'keelson \(plan.isStoreOnly ? "store up" : "up")'")
+    }
+    return (newest.endpoint, newest.response.header?.revision ?? 0)
+  }
+
+  private func writeSnapshot(from client: StoreClient, to writer: BackupWriter) async throws {
+    let (snapshot, digest) = (client.backup(), Digest(.sha256))
+    try writer.begin(BackupFormat.snapshotPath)
+    // The checksum is the last message, so a message is hashed only when another one follows.
+    var last = Bytes()
+    while let piece = try await snapshot.next() {
+      try writer.write(piece)
+      digest.update(last)
+      last = piece
+    }
+    guard last == digest.finish() else {
+      throw CommandError(
+        "cannot back up the cluster: the store snapshot does not match its SHA-256 checksum",
+        advice: "run the command again")
+    }
+  }
+
+  private func clusterFiles() throws -> [(name: String, contents: Bytes)] {
+    var files: [(name: String, contents: Bytes)] = []
+    var pending = BackupFormat.settingsFiles + ["pki", "addons"]
+    while let name = pending.popLast() {
+      let path = "\(directory.path)/\(name)"
+      let depth = name.split(byte: "/").count
+      do throws(Errno) {
+        if try Files.status(path).kind == .folder {
+          let isNeeded =
+            depth == 1 || name.hasPrefix(bytes: "addons/") && depth == 2
+            || depth < 8 && BackupFormat.includes(clusterFile: name + "/file")
+          if isNeeded { pending += try Files.list(path).map { "\(name)/\($0)" } }
+        } else if BackupFormat.isValid(path: BackupFormat.clusterPrefix + name) {
+          files.append((name, try Files.read(path)))
+        }
+      } catch {
+        if error != .notFound { throw CommandError("cannot back up \(path): \(error)") }
+      }
+    }
+    let names = Set(files.map(\.name))
+    if let missing = plan.filesRequiredInBackup.first(where: { !names.contains($0) }) {
+      throw CommandError(
+        "cannot back up the cluster: \(directory.path)/\(missing) is missing",
+        advice: "copy the file from another control plane host or from an earlier backup")
+    }
+    return files.sorted { $0.name < $1.name }
+  }
+}
+
+extension ClusterPlan {
+  /// The files without which a restored cluster would not have its CAs.
+  var filesRequiredInBackup: [String] {
+    guard membership == nil else { return ["pki/cluster.key", "pki/authorities.json"] }
+    return doors.flatMap { ["pki/\($0.authority).crt", "pki/\($0.authority).key"] }
+  }
+}

@@ -1,0 +1,192 @@
+public import Base
+import ImageStoreCore
+
+/// Reads a backup archive from pieces of any size. The events can be trusted only after `finish`
+/// has succeeded, because the checksums are at the end of the archive.
+public struct BackupDecoder {
+  /// Each entry gives `begin`, any number of `contents`, and `end`. Parts are joined.
+  public enum Event: Hashable, Sendable {
+    case begin(path: String)
+    case contents(Bytes)
+    case end
+  }
+
+  private enum State {
+    case magic
+    case header
+    case encrypted(BackupEncryption)
+    case plain
+  }
+
+  private let makeCipher: ((BackupKeyParameters) -> any BackupCipher)?
+  private var state = State.magic
+  private var buffer = ByteBuffer()
+  private var entries: BackupEntryDecoder
+
+  /// `makeCipher` is nil if there is no passphrase.
+  public init(
+    makeCipher: ((BackupKeyParameters) -> any BackupCipher)? = nil,
+    makeHasher: @escaping () -> any BackupHasher
+  ) {
+    self.makeCipher = makeCipher
+    entries = BackupEntryDecoder(makeHasher: makeHasher)
+  }
+
+  public mutating func receive(_ bytes: Bytes, into events: inout [Event])
+    throws(BackupArchiveError)
+  {
+    var input = bytes
+    while !input.isEmpty {
+      switch state {
+      case .magic:
+        guard let magic = buffer.fill(to: BackupEncryption.magic.count, from: &input) else { break }
+        state = magic == BackupEncryption.magic ? .header : .plain
+        input = Bytes(joining: [magic, input])
+      case .header:
+        let size = BackupEncryption.headerBytes + BackupEncryption.overheadBytes
+        if let header = buffer.fill(to: size, from: &input) { try open(header: header) }
+      case .encrypted:
+        let size = BackupEncryption.chunkBytes + BackupEncryption.overheadBytes
+        if let message = buffer.fill(to: size, from: &input) {
+          try open(message, orThrow: .damaged("an encrypted chunk was modified"), &events)
+        }
+      case .plain:
+        try entries.receive(input, into: &events)
+        // Otherwise, a plain archive could be substituted for an authenticated one.
+        if makeCipher != nil, entries.manifest != nil { throw .notEncrypted }
+        return
+      }
+    }
+  }
+
+  /// Verifies that the archive is complete, and returns its manifest.
+  public mutating func finish(into events: inout [Event]) throws(BackupArchiveError)
+    -> BackupManifest
+  {
+    switch state {
+    case .magic: throw .notAnArchive
+    case .header: throw .truncated
+    case .encrypted:
+      try open(buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
+    case .plain: break
+    }
+    return try entries.finish()
+  }
+
+  private mutating func open(header: Bytes) throws(BackupArchiveError) {
+    let parameters = try BackupEncryption.parameters(in: header)
+    guard let makeCipher else { throw .passphraseRequired }
+    var encryption = BackupEncryption(parameters, cipher: makeCipher(parameters))
+    guard encryption.open(header.dropFirst(BackupEncryption.headerBytes)) != nil else {
+      throw .wrongPassphrase
+    }
+    state = .encrypted(encryption)
+  }
+
+  private mutating func open(
+    _ message: Bytes, orThrow failure: BackupArchiveError, _ events: inout [Event]
+  ) throws(BackupArchiveError) {
+    guard case .encrypted(var encryption) = state, let chunk = encryption.open(message) else {
+      throw failure
+    }
+    state = .encrypted(encryption)
+    try entries.receive(chunk, into: &events)
+  }
+}
+
+/// Reads the tar file of a backup, and verifies its paths and checksums.
+private struct BackupEntryDecoder {
+  private(set) var manifest: BackupManifest?
+  private let makeHasher: () -> any BackupHasher
+  private var tar = TarReader()
+  private var file: (path: String, hasher: any BackupHasher)?
+  /// The entry that the next file can continue, and the number of that part.
+  private var entry: (path: String, nextPart: Int)?
+  private var paths: Set<String> = []
+  /// The contents of the manifest or of the stored checksums.
+  private var metadata = ByteBuffer()
+  private var checksums = ByteBuffer()
+  private var isVerified = false
+  /// The bytes of the tar file that have not been received yet, as far as they are known.
+  private var missingBytes = Int128(TarWriter.ending.count)
+
+  init(makeHasher: @escaping () -> any BackupHasher) {
+    self.makeHasher = makeHasher
+  }
+
+  mutating func receive(_ bytes: Bytes, into events: inout [BackupDecoder.Event])
+    throws(BackupArchiveError)
+  {
+    missingBytes -= Int128(bytes.count)
+    var tarEvents: [TarReader.Event] = []
+    let result = Result { () throws(ImageError) in try tar.receive(bytes, into: &tarEvents) }
+    for event in tarEvents {
+      switch event {
+      case .begin(let header): try begin(header, &events)
+      case .contents(let contents):
+        file?.hasher.update(contents)
+        if entry == nil { metadata.write(contents) } else { events.append(.contents(contents)) }
+      case .hole: throw .damaged("it contains a sparse file")
+      case .end: try endFile()
+      }
+    }
+    if case .failure = result {
+      throw manifest == nil ? .notAnArchive : .damaged("a tar header is invalid")
+    }
+  }
+
+  func finish() throws(BackupArchiveError) -> BackupManifest {
+    guard let manifest else { throw file == nil ? .notAnArchive : .truncated }
+    guard isVerified, missingBytes <= 0 else { throw .truncated }
+    for path in [BackupFormat.snapshotPath, BackupFormat.clusterPrefix + "cluster.json"]
+    where !paths.contains(path) {
+      throw .damaged("\(path) is missing")
+    }
+    return manifest
+  }
+
+  private mutating func begin(_ header: TarEntry, _ events: inout [BackupDecoder.Event])
+    throws(BackupArchiveError)
+  {
+    let path = header.path.description
+    if manifest == nil, path != BackupFormat.manifestPath { throw .notAnArchive }
+    guard case .file(let size) = header.kind, !isVerified else { throw .invalidPath(path) }
+    let framing = TarWriter.file(header.path, sizeBytes: size, mode: 0)
+    missingBytes += Int128(size) + Int128(framing.header.count + framing.padding.count)
+    file = (path, makeHasher())
+    if let (first, part) = entry, path == BackupFormat.path(first, part: part) {
+      entry = (first, part + 1)
+      return
+    }
+    if entry != nil { events.append(.end) }
+    entry = nil
+    if manifest == nil || path == BackupFormat.checksumsPath {
+      let limit = manifest == nil ? BackupFormat.manifestBytesMax : BackupFormat.checksumsBytesMax
+      guard size <= limit else { throw .damaged("\(path) is too large") }
+      return
+    }
+    guard BackupFormat.isValid(path: path), paths.insert(path).inserted else {
+      throw .invalidPath(path)
+    }
+    entry = (path, 1)
+    events.append(.begin(path: path))
+  }
+
+  private mutating func endFile() throws(BackupArchiveError) {
+    guard let (path, hasher) = file else { return }
+    if path == BackupFormat.checksumsPath { return try verify() }
+    if manifest == nil { manifest = try BackupManifest(decoding: metadata.take()) }
+    checksums.write(BackupFormat.checksumLine(hasher.finish(), path: path))
+    guard checksums.count <= BackupFormat.checksumsBytesMax else { throw .tooManyEntries }
+  }
+
+  private mutating func verify() throws(BackupArchiveError) {
+    let (stored, computed) = (metadata.take(), checksums.take())
+    isVerified = stored == computed
+    guard !isVerified else { return }
+    let lines = zip(computed.text.split(byte: "\n"), stored.text.split(byte: "\n"))
+    guard let path = lines.first(where: { $0 != $1 })?.0.split(atFirst: " ")?.after.dropFirst()
+    else { throw .damaged("its entries do not match \(BackupFormat.checksumsPath)") }
+    throw .damaged("\(path) does not match its SHA-256 checksum")
+  }
+}

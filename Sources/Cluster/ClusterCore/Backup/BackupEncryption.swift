@@ -1,0 +1,88 @@
+public import Base
+
+/// Authenticated encryption that adds 32 bytes to each message.
+public protocol BackupCipher {
+  func seal(_ plain: Bytes, context: Bytes) -> Bytes
+  func open(_ sealed: Bytes, context: Bytes) -> Bytes?
+}
+
+/// The parameters that turn a passphrase into the key of one archive, with PBKDF2-HMAC-SHA256.
+public struct BackupKeyParameters: Hashable, Sendable {
+  public static let saltBytes = 32
+  /// Limits the time that a damaged header can cost.
+  static let iterationsMax: UInt32 = 1 << 24
+
+  public let salt: Bytes
+  public let iterations: UInt32
+
+  public init(salt: Bytes, iterations: UInt32 = 600_000) {
+    precondition(salt.count == Self.saltBytes, "the salt has a fixed size")
+    (self.salt, self.iterations) = (salt, iterations)
+  }
+}
+
+/// The encrypted form of an archive: a header, an empty message, and the tar file in chunks.
+///
+/// The header is the magic `KEELBAK\n`, the version and the iterations as little-endian u32, and
+/// the salt. The empty message distinguishes a wrong passphrase from damaged data. Each message
+/// authenticates the header and its own index, which detects reordering. Only the last chunk is
+/// shorter than 64 KiB, which detects truncation.
+struct BackupEncryption {
+  static let magic: Bytes = "KEELBAK\n"
+  static let headerBytes = 16 + BackupKeyParameters.saltBytes
+  static let overheadBytes = 32
+  static let chunkBytes = 64 << 10
+  private static let version: UInt32 = 1
+
+  let header: Bytes
+  private let cipher: any BackupCipher
+  private var index: UInt64 = 0
+
+  init(_ parameters: BackupKeyParameters, cipher: any BackupCipher) {
+    var buffer = ByteBuffer()
+    buffer.write(Self.magic)
+    buffer.write(littleEndian: Self.version)
+    buffer.write(littleEndian: parameters.iterations)
+    buffer.write(parameters.salt)
+    (header, self.cipher) = (buffer.take(), cipher)
+  }
+
+  static func parameters(in header: Bytes) throws(BackupArchiveError) -> BackupKeyParameters {
+    func number(at offset: Int) -> UInt32 {
+      header[offset..<offset + 4].array.reversed().reduce(0) { $0 << 8 | UInt32($1) }
+    }
+    guard number(at: 8) == version else { throw .newerFormat }
+    guard (1...BackupKeyParameters.iterationsMax).contains(number(at: 12)) else {
+      throw .damaged("the encryption header is invalid")
+    }
+    return BackupKeyParameters(salt: header[16..<headerBytes], iterations: number(at: 12))
+  }
+
+  mutating func seal(_ chunk: Bytes) -> Bytes {
+    let context = nextContext()
+    return cipher.seal(chunk, context: context)
+  }
+
+  mutating func open(_ message: Bytes) -> Bytes? {
+    let context = nextContext()
+    return cipher.open(message, context: context)
+  }
+
+  private mutating func nextContext() -> Bytes {
+    var buffer = ByteBuffer()
+    buffer.write(header)
+    buffer.write(littleEndian: index)
+    index += 1
+    return buffer.take()
+  }
+}
+
+extension ByteBuffer {
+  /// Moves bytes from `input` to the buffer. Returns and clears it once it has `count` bytes.
+  mutating func fill(to count: Int, from input: inout Bytes) -> Bytes? {
+    let part = input.prefix(min(count - self.count, input.count))
+    input = input.dropFirst(part.count)
+    write(part)
+    return self.count == count ? take() : nil
+  }
+}
