@@ -22,6 +22,8 @@ struct ClusterStart {
   var forcesNewCluster = false
   /// Whether components that are already running are restarted.
   var restarts = false
+  /// Whether this start is part of `keelson restore`.
+  var isRestoring = false
 
   /// The free disk space that a new cluster requires.
   static let freeBytesMin: UInt64 = 512 << 20
@@ -136,6 +138,7 @@ struct ClusterStart {
         "another keelson command is starting or changing the cluster in \(folder.path)",
         advice: "wait for it to finish")
     }
+    if !isRestoring { try folder.requireNoRestore() }
     return lock
   }
 

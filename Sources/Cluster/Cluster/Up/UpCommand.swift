@@ -28,6 +28,7 @@ extension Command {
       "force-new-cluster", .boolean,
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
+    flags.declareServer()
     flags.declare(
       "pid-file", .text,
       help: "file in which to write the PID of the cluster supervisor (the process that "
@@ -54,6 +55,7 @@ extension Command {
         if ingress != nil, !start.waits {
           throw BadFlag("--ingress cannot be combined with --no-wait")
         }
+        try await Reconnection(directory: folder, loop: loop).run(values, start: start)
         let plan = try await start.run()
         try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
         if let users {

@@ -14,7 +14,7 @@ struct CommandGroup {
   static let all = [
     CommandGroup(
       title: "Cluster", common: [.up, .status, .down, .initialize, .join, .upgrade],
-      others: [.token, .hosts, .node, .reset, .fleet, .certs]),
+      others: [.token, .hosts, .node, .reset, .fleet, .certs, .backup, .restore]),
     CommandGroup(
       title: "Applications", common: [.apply, .get, .delete, .compose, .app],
       others: [.image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
@@ -44,8 +44,6 @@ struct CommandGroup {
       """
     let etcdctl = "alarm compact defrag del endpoint lease member put snapshot txn watch"
     var substitutes = [
-      "backup": "'keelson store snapshot save FILE' (see 'keelson help backups')",
-      "restore": "the steps in 'keelson help backups'",
       "describe": "'keelson why NAME' or 'kubectl describe'", "events": "'keelson get events'",
       "shell": "'keelson exec -it POD -- sh'",
       "etcd-snapshot": "'keelson store snapshot'", "etcdctl": "'keelson store'",

@@ -33,6 +33,7 @@ actor HostAgent: LoopActor {
   private enum Job: String, CaseIterable {
     case following = "watch the store"
     case joinTokens = "watch the join tokens"
+    case apiAddress = "follow the API virtual IP to a restored control plane"
     case certificates = "renew certificates"
     case processes = "restart processes with the current store and API server addresses"
   }
@@ -87,6 +88,8 @@ actor HostAgent: LoopActor {
       try await follow()
       return .zero
     case .joinTokens: return try await watchJoinTokens()
+    case .apiAddress:
+      return try await Reconnection(directory: folder, loop: loop).followAPIAddress(logger: logger)
     case .certificates: return try await renewCertificates(hasNews: hasNews)
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)

@@ -56,6 +56,17 @@ struct BootstrapClient {
       address: address, tls: try TLSContext(.client(trustedFile: file, protocols: ["http/1.1"])))
   }
 
+  /// Returns the address of the control plane host that responds at `name`. It is not verified.
+  func address(of name: String) async throws -> IPv4Address {
+    var unverified = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    unverified.verification = .none
+    let response = try await send(.discover, [:], to: name, try TLSContext(unverified))
+    guard let address = response["address"]?.string.flatMap({ IPv4Address($0) }) else {
+      throw CommandError("\(name) is not a control plane host")
+    }
+    return address
+  }
+
   /// Makes the call `settings`, or with a key the call `join`.
   func apply(
     as host: Host, by token: JoinToken, key: PrivateKey?, at registrar: Pinned

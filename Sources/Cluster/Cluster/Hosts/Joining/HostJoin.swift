@@ -26,7 +26,12 @@ struct HostJoin {
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
     let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
     do {
-      if try await store.closing({ try await registration.ensure(in: store.records(), store) }) {
+      let isRegisteredAgain = try await store.closing {
+        let isAdded = try await registration.ensure(in: store.records(), store)
+        try await store.requireCurrentMember(of: plan, in: folder)
+        return isAdded
+      }
+      if isRegisteredAgain {
         steps.done("cluster", "registered this host again because the store had no record of it")
       }
     } catch let rejected as HostRegistration.Rejected {
@@ -82,7 +87,7 @@ struct HostJoin {
 
   private static func hasData(_ path: String) -> Bool {
     do {
-      return try !Files.list(path).isEmpty
+      return try Files.list(path).contains(where: MemberData.isCurrent)
     } catch {
       return error != .notFound
     }

@@ -1,0 +1,180 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import Linux
+import StoreClient
+
+/// One run of `keelson restore`. It observes the host, and performs the steps of `RestorePlan`.
+struct ClusterRestore {
+  let archive: BackupArchive
+  let values: FlagValues
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  let steps: Steps
+  /// The disk space that `restoreEntries` needs in the cluster directory.
+  var extraBytes: UInt64 = 0
+  /// Restores further entries with `BackupArchive.read`. It runs while the cluster is stopped and
+  /// after `cluster.json` is in place. It runs again if the restore is interrupted and repeated.
+  var restoreEntries: (BackupArchive, ClusterPlan) async throws -> Void = { _, _ in }
+
+  /// Returns after the cluster is ready.
+  func run() async throws -> RestoreTarget {
+    do {
+      return try await restore()
+    } catch let refusal as RestoreRefusal {
+      throw CommandError(
+        "cannot restore \(archive.name): \(refusal.message)", advice: refusal.advice)
+    }
+  }
+
+  private func restore() async throws -> RestoreTarget {
+    let first = try start(isStoreOnly: false)
+    try first.preflight()
+    let lock = try first.takeLock()
+    let present = try presentPlan()
+    var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
+    (observed.presentCluster, observed.journal) = (present?.token, try directory.restoreJournal())
+    guard present == nil || present?.token == archive.manifest.cluster else {
+      throw RestoreRefusal.otherCluster
+    }
+    let target = try RestoreTarget(
+      archive, present: present, isNewHost: observed.isNewHost, values: values,
+      directory: directory)
+    let store = RestoredStore(
+      archive: archive, plan: target.plan, directory: directory, steps: steps)
+    observed.isMultiHost = target.hosts != nil
+    observed.respondingHosts = try await respondingHosts(of: target, isNewHost: observed.isNewHost)
+    observed.requiredBytes = store.requiredBytes + extraBytes
+    observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
+    (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
+    let planned = try RestorePlan.steps(for: observed)
+    if present == nil { try checkHost(for: target) }
+    for warning in target.warnings { complain("Warning: \(warning)") }
+    if target.source.members.isEmpty, !store.isEncrypted, observed.isNewHost {
+      complain(
+        "Warning: the backup is from a host without a store member, so it has no store encryption "
+          + "key; to encrypt the restored store, see 'keelson help encryption'")
+    }
+    for step in planned {
+      try await perform(step, target: target, store: store, present: present, lock: lock)
+    }
+    return target
+  }
+
+  private func perform(
+    _ step: RestoreStep, target: RestoreTarget, store: RestoredStore, present: ClusterPlan?,
+    lock: borrowing FileDescriptor
+  ) async throws {
+    let start = try start(isStoreOnly: target.plan.isStoreOnly)
+    switch step {
+    case .confirm: try confirm()
+    case .prepareStore: try store.prepare(currentRevision: await revision(of: present))
+    case .stopCluster:
+      try present.map { ClusterStop(plan: $0, folder: directory, steps: steps) }?.run()
+    case .writeJournal(let journal):
+      try Files.update(directory.restoreJournalFile, to: Bytes(journal.json.text() + "\n"))
+    case .installFiles:
+      try RestoredFiles(archive: archive, target: target, directory: directory, steps: steps)
+        .install()
+    case .replaceStore: try store.replace()
+    case .restoreExtraEntries: try await restoreEntries(archive, target.plan)
+    case .updateHosts:
+      try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
+        .run()
+    case .startCluster: _ = try await start.run(holding: try lock.duplicate())
+    case .removeJournal:
+      try Files.remove(directory.restoreJournalFile)
+      try Files.syncFolder(directory.run)
+    }
+  }
+
+  private func start(isStoreOnly: Bool) throws -> ClusterStart {
+    var flags = FlagSet(command: "")
+    ClusterOptions.declareMembers(in: &flags)
+    ClusterOptions.declareQuota(in: &flags)
+    let options: ClusterOptions = isStoreOnly ? try .ofStore(flags.parse([])) : try .none()
+    var start = ClusterStart(folder: directory, loop: loop, wishes: options, steps: steps)
+    start.isRestoring = true
+    return start
+  }
+
+  private func presentPlan() throws -> ClusterPlan? {
+    do {
+      return try ClusterPlan.read(directory)
+    } catch let failure as CommandError {
+      throw CommandError(
+        failure.message,
+        advice: "reboot or stop the cluster's processes, delete that file, and restore again")
+    }
+  }
+
+  private func checkHost(for target: RestoreTarget) throws {
+    guard target.hosts == nil else {
+      let node = target.oldHosts.first { !$0.roles.isServer }
+      return try HostPreflight(plan: target.plan, folder: directory).run(towards: node?.address)
+    }
+    if let used = target.plan.listeners.first(where: { !Socket.isFree($0.port, at: .loopbackV4) }) {
+      throw CommandError(
+        "cannot restore \(archive.name): port \(used.port), required by \(used.process), is in use",
+        advice: "stop the process that uses the port, such as the cluster that was backed up")
+    }
+  }
+
+  /// Connects to the servers that the restore replaces. Nothing is sent.
+  private func respondingHosts(of target: RestoreTarget, isNewHost: Bool) async throws -> [String] {
+    var responding: Set<String> = []
+    for host in target.oldHosts where host.address != target.hosts?.own.address {
+      let port: UInt16? =
+        host.roles.contains(.store)
+        ? ClusterPlan.Member(of: host).peerPort
+        : isNewHost && host.roles.isServer ? Membership.apiPort : nil
+      if let port, try await acceptsConnections(host.address, port: port) {
+        responding.insert("\(host.name) (\(host.address))")
+      }
+    }
+    return responding.sorted()
+  }
+
+  private func acceptsConnections(_ address: IPv4Address, port: UInt16) async throws -> Bool {
+    // Long enough for one retransmission of the first packet.
+    let deadline = Machine.now() + .milliseconds(1500)
+    do {
+      let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: port))
+      while Machine.now() < deadline {
+        try await loop.sleep(for: .milliseconds(20))
+        try socket.pendingError()
+        if (try? socket.peerAddress()) != nil { return true }
+      }
+      return false
+    } catch is Errno {
+      return false
+    }
+  }
+
+  /// Returns the revision of this host's running member, if there is one.
+  private func revision(of present: ClusterPlan?) async -> Int64? {
+    guard let present, !present.members.isEmpty,
+      let client = try? StoreAccess(plan: present, folder: directory, loop: loop)
+        .client(present.members.map(\.clientURL), timeout: .seconds(1))
+    else { return nil }
+    let revision = try? await client.status().header?.revision
+    await client.close()
+    return revision
+  }
+
+  private func confirm() throws {
+    let effect =
+      "the restore stops the pods on this host, and undoes all changes to the cluster in "
+      + "\(directory.path) since \(archive.manifest.created.rfc3339)"
+    guard StandardStream.input.isTerminal else {
+      throw CommandError("confirmation required: \(effect)", advice: "to continue, use --yes")
+    }
+    say("Warning: \(effect).\nContinue? [y/N] ", terminator: "")
+    guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+      throw CommandError("the restore was canceled; nothing was changed")
+    }
+  }
+}

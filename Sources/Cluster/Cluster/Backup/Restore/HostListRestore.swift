@@ -1,0 +1,77 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import StoreClient
+
+/// Writes the host list of a restored multi-host cluster to its store.
+///
+/// The member listens only on loopback meanwhile. A host that read the old list would switch to
+/// servers that no longer exist.
+struct HostListRestore {
+  let plan: ClusterPlan
+  let hosts: RestoredHosts
+  let start: ClusterStart
+
+  private var directory: ClusterDirectory { start.folder }
+
+  func run() async throws {
+    try await start.prepareCertificates(plan, isNew: false)
+    try await startMember()
+    let access = StoreAccess(plan: plan, folder: directory, loop: start.loop)
+    let store = HostStore(try access.client())
+    try await store.closing {
+      try await updateHosts(in: store)
+      try await updateAuthorities(in: store)
+    }
+    let processes = try ClusterProcesses(folder: directory)
+    _ = try processes.end([try processes.supervisor()].compactMap(\.self), grace: .seconds(5))
+    _ = try processes.end(
+      try plan.members.compactMap { try processes.process($0.name) }, grace: .seconds(10))
+  }
+
+  private func startMember() async throws {
+    let files = ClusterFiles(folder: directory)
+    var table = try files.write()
+    table.rows.removeAll { $0.name != plan.members.first?.name }
+    for (row, member) in zip(table.rows.indices, plan.members) {
+      let urls = [
+        "--listen-client-urls": member.clientURL,
+        "--listen-node-urls": member.nodeURL(at: .loopback),
+      ]
+      for (index, flag) in table.rows[row].arguments.dropLast().enumerated() {
+        if let url = urls[flag] { table.rows[row].arguments[index + 1] = url }
+      }
+    }
+    try directory.withFilesLocked { try files.write(table, of: plan) }
+    try await start.startSupervisor(plan)
+    let readiness = ClusterReadiness(plan: plan, folder: directory, loop: start.loop)
+    for member in plan.members { try await readiness.awaitProcess(member.name) }
+  }
+
+  private func updateHosts(in store: HostStore) async throws {
+    let stored = try await store.records().roster
+    for host in hosts.records(replacing: stored) { _ = try await store.update { _ in host } }
+    // Each call makes one change.
+    while case let records = try await store.records(),
+      hosts.history.excludingRemoved(records.roster) != records.roster
+    {
+      try await store.restoreRemovals(of: hosts.history, in: records)
+    }
+    let removed = stored.hosts.filter { hosts.history.removed.contains($0.uid) }.map(\.name)
+    start.steps.done(
+      "hosts",
+      "\(hosts.own.name) runs the only store member"
+        + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
+  }
+
+  /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.
+  private func updateAuthorities(in store: HostStore) async throws {
+    let (stored, revision) = try await store.authorities()
+    guard let own = try SharedAuthorities.kept(in: directory), own.generation > stored.generation
+    else { return }
+    _ = try await store.replace(authoritiesOf: revision, with: own)
+    start.steps.done("CAs", "kept this host's CAs, which are newer than the backup")
+  }
+}

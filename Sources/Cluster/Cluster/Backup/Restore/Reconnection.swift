@@ -1,0 +1,135 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import Linux
+import StoreClient
+
+/// Connects a host to its cluster's current servers, for example after a restore on another host.
+///
+/// It needs no token: each side verifies the other against the CA that it already trusts.
+struct Reconnection {
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  private var client: BootstrapClient { BootstrapClient(folder: directory, loop: loop) }
+
+  /// Implements `keelson up --server`. Pods keep running unless the host's member is outdated.
+  func run(_ values: FlagValues, start: ClusterStart) async throws {
+    guard values.isGiven("server") else { return }
+    let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })
+    var plan = try ClusterPlan.existing(in: directory)
+    let own = try plan.requireMembership().host
+    let lock = try start.takeLock()
+    let address = try await client.address(of: server)
+    guard address != own.address else {
+      throw CommandError("--server \(server) is this host", advice: "omit the flag")
+    }
+    try await fetchServers(from: address, plan)
+    plan = try ClusterPlan.existing(in: directory)
+    start.steps.done("cluster", "verified the control plane host \(address) against the CA")
+    if let member = plan.members.first, try await isMemberOutdated(plan, start: start) {
+      try ClusterStop(plan: plan, folder: directory, steps: start.steps).run()
+      // The host agent may have written the old server list again before it stopped.
+      try await fetchServers(from: address, plan)
+      if let previous = try MemberData(path: directory.data(of: member.name)).moveAside() {
+        start.steps.done("previous data", previous)
+      }
+    } else if try restartHostAgent() {
+      let replaced = try await ProcessReplacement(plan: plan, folder: directory, loop: loop)
+        .followServers()
+      start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
+    }
+    try lock.unlock()
+  }
+
+  /// Lets a worker node that has lost the store follow the API virtual IP to an unknown server.
+  /// Returns when to check again.
+  func followAPIAddress(logger: Logger) async throws -> Duration? {
+    let plan = try ClusterPlan.existing(in: directory)
+    // With a single CA, a node's serving certificate could pass for that of a control plane host.
+    guard plan.roles == .node, !plan.hasOneAuthority, let membership = plan.membership,
+      let virtual = membership.apiAddress
+    else { return nil }
+    if !Files.exists(directory.session(of: membership.host.name)),
+      let address = try? await client.address(of: "\(virtual)"),
+      !membership.servers.hosts.contains(where: { $0.address == address })
+    {
+      try await fetchServers(from: address, plan)
+      logger.warn("switching to the control plane host at the API virtual IP", ["host": address])
+      _ = try restartHostAgent()
+    }
+    return .seconds(3)
+  }
+
+  /// A certificate renewal returns the server list, and registers a node that the store lacks.
+  private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws {
+    var redirected = plan
+    redirected.membership?.servers = HostList([
+      Host(name: "", address: address, roles: .controlPlane)
+    ])
+    do {
+      _ = try await client.renew(redirected)
+    } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
+      throw CommandError(
+        "cannot authenticate with \(address): it belongs to another cluster, or the CAs were "
+          + "rotated after its backup (\(failure.message))",
+        advice: "check the address; after a rotation, run 'keelson reset --force' (volumes are "
+          + "kept), then join with a token from 'keelson token create --replace NAME'")
+    }
+  }
+
+  private func isMemberOutdated(_ plan: ClusterPlan, start: ClusterStart) async throws -> Bool {
+    guard !plan.otherEndpoints.isEmpty else { return false }
+    try await start.prepareCertificates(plan, isNew: false)
+    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+    let store = HostStore(try access.client(plan.otherEndpoints))
+    return try await store.closing { try await !store.listsMember(of: plan) }
+  }
+
+  /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
+  private func restartHostAgent() throws -> Bool {
+    let processes = try ClusterProcesses(folder: directory)
+    if let agent = try processes.process(Membership.keeper) {
+      try processes.dismiss(agent, named: Membership.keeper)
+    }
+    return try processes.isSupervised()
+  }
+}
+
+extension FlagSet {
+  /// Declares `keelson up --server`.
+  mutating func declareServer() {
+    declare(
+      "server", .text,
+      help: "address of a control plane host from which to get the cluster's current servers, "
+        + "for example after 'keelson restore' on that host")
+  }
+}
+
+extension HostStore {
+  /// Whether the store has this host's member.
+  fileprivate func listsMember(of plan: ClusterPlan) async throws -> Bool {
+    guard let member = plan.members.first, let host = plan.membership?.host else { return false }
+    return try await client.memberList().members.contains {
+      $0.name == member.name || $0.peerURLs.contains(member.peerURL(at: host.address))
+    }
+  }
+
+  /// Throws if this host has the data of a member that the store does not list. Two such members
+  /// could form a quorum, and continue the cluster from before a restore.
+  func requireCurrentMember(of plan: ClusterPlan, in directory: ClusterDirectory) async throws {
+    guard let member = plan.members.first,
+      (try? Files.list(directory.data(of: member.name)))?.contains(where: MemberData.isCurrent)
+        == true,
+      try await !listsMember(of: plan)
+    else { return }
+    let servers = try await records().roster.servers
+    let server = servers.hosts(with: .controlPlane, beside: plan.membership?.host.name ?? "").first
+    throw CommandError(
+      "\(member.name) is no longer a member of the store, for example because of a restore",
+      advice: "to move its data aside and rejoin, run 'keelson up --server "
+        + "\(server?.address.description ?? "ADDRESS")'")
+  }
+}

@@ -1,0 +1,84 @@
+import AddOnBundles
+import Base
+import ClusterCore
+public import CommandKit
+
+extension Command {
+  public static let restore = Command(
+    "restore", summary: "Restore a cluster from a backup, on this host or a new one.",
+    operands: .files
+  ) {
+    var flags = FlagSet.ofCluster("keelson restore", operands: "FILE")
+    flags.declare(
+      "passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
+    flags.declare(
+      "yes", letter: "y", .boolean,
+      help: "replace the data of the cluster on this host without asking for confirmation")
+    flags.declare(
+      "force", .boolean, help: "restore even if the old store or control plane hosts still respond")
+    flags.declare("name", .text, help: "name of a new host and its Node (default: the hostname)")
+    flags.declare(
+      "address", .text,
+      help: "IPv4 address that other hosts use to reach this host (default: its current address "
+        + "in the cluster, or detected from the routing table)")
+    flags.declare(
+      "roles", .text,
+      help:
+        "roles of this host: \"all\" or \"store,control-plane\" (default: \"all\" if this host, "
+        + "or the host that wrote the backup, has the node role)")
+    flags.declare(
+      "api-address", .text,
+      help: "virtual IP for the API server on a new host, or \"none\" (default: the old one, if it "
+        + "is in this host's subnet)")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
+        let steps = Steps()
+        let directory = try ClusterDirectory(clusterPath(values))
+        let archive = try BackupArchive(
+          path: values.operands[0], passphrase: try values.backupPassphrase(), steps: steps)
+        steps.done(
+          "backup",
+          "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
+        let restore = ClusterRestore(
+          archive: archive, values: values, directory: directory, loop: loop, steps: steps)
+        let target = try await restore.run()
+        steps.heading("Restored in \(seconds(steps.elapsed)) s.")
+        for line in target.nextSteps(archive, in: directory) { say(line) }
+        return 0
+      }
+    }
+  }
+}
+
+extension RestoreTarget {
+  fileprivate func nextSteps(_ archive: BackupArchive, in directory: ClusterDirectory) -> [String] {
+    var lines: [String] = []
+    if !plan.isStoreOnly {
+      lines += ["To use kubectl:", "  export KUBECONFIG=\(directory.kubeconfig.shellWord)"]
+    }
+    let hasMoved = plan.membership?.host.address != source.membership?.host.address
+    if hasMoved || directory.path != archive.manifest.directory {
+      let commands = AddOnHost.enabled(plan, in: directory).map {
+        "  keelson addon enable \($0.host.addOn.name)"
+      }
+      if !commands.isEmpty { lines += ["To update the add-ons for this host:"] + commands }
+    }
+    guard let hosts else { return lines }
+    let others = hosts.history.includingMissing(HostList()).hosts.filter { $0.uid != hosts.own.uid }
+    let command = "  keelson up --server \(hosts.own.address)"
+    let servers = others.filter(\.roles.isServer).map(\.name)
+    if servers.isEmpty {
+      lines += ["To add control plane hosts:", "  keelson token create --roles all"]
+    } else {
+      lines += ["On each of the hosts \(servers.joined(separator: ", ")), run:", command]
+      lines += ["If one of them no longer exists:", "  keelson hosts remove NAME"]
+    }
+    if others.count > servers.count {
+      lines += ["On each worker node that does not reconnect within 30 seconds, run:", command]
+    }
+    return lines
+  }
+}

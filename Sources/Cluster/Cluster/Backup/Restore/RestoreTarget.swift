@@ -1,0 +1,132 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import JSON
+import Linux
+
+/// The plan and the host list that this host has after a restore.
+struct RestoreTarget {
+  /// The plan of the host that wrote the backup.
+  let source: ClusterPlan
+  private(set) var plan: ClusterPlan
+  /// Nil for a single-host cluster.
+  private(set) var hosts: RestoredHosts?
+  /// The other hosts before the restore.
+  private(set) var oldHosts: [Host] = []
+  private(set) var warnings: [String] = []
+
+  /// `present` is the plan in the cluster directory, which must belong to the same cluster.
+  init(
+    _ archive: BackupArchive, present: ClusterPlan?, isNewHost: Bool, values: FlagValues,
+    directory: ClusterDirectory
+  ) throws {
+    source = try Self.plan(in: archive)
+    plan = present ?? source
+    if present == nil { plan.sharesFolder = try !directory.foreignPaths().isEmpty }
+    guard let membership = plan.membership else {
+      if let flag = ["name", "address", "roles", "api-address"].first(where: values.isGiven) {
+        throw BadFlag("--\(flag) applies only to the backup of a multi-host cluster")
+      }
+      return
+    }
+    var history = Self.history(in: archive, of: source)
+    if present != nil {
+      history.record(HostList(membership.servers.hosts + [membership.host]), removed: [])
+      history.merge(try HostHistory(in: directory, adding: ClusterRecords()))
+    }
+    let host = try Self.host(values, after: membership.host, isPresent: present != nil)
+    let hosts =
+      present == nil
+      ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
+      : try RestoredHosts(existing: host, history: history, removesServers: isNewHost)
+    self.hosts = hosts
+    oldHosts = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
+    var placed = try HostPreflight.membership(of: hosts.own, in: plan)
+    placed.take(api: membership.api)
+    try chooseAPIAddress(&placed, values, isNewHost: isNewHost)
+    plan.place(placed)
+    if present == nil, host.name != membership.host.name {
+      plan.nodeSettings.inheritAgentFlags(overriddenBy: [])
+    }
+  }
+
+  private static func plan(in archive: BackupArchive) throws -> ClusterPlan {
+    let plan: ClusterPlan
+    do throws(ClusterPlan.Failure) {
+      plan = try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes())
+    } catch {
+      throw CommandError(
+        "cannot read cluster.json in the backup \(archive.name): \(error)",
+        advice: "use Keelson \(archive.manifest.version), which wrote the backup")
+    }
+    if let missing = plan.filesRequiredInBackup.first(where: { archive.clusterFiles[$0] == nil }) {
+      throw CommandError("the backup \(archive.name) does not contain \(missing)")
+    }
+    // These names become paths in the cluster directory.
+    let names = plan.members.map(\.name) + plan.nodes + (plan.inactive?.nodes ?? [])
+    let isSafe = (names + plan.apiServers.map(\.name) + plan.components.map(\.name)).allSatisfy {
+      !$0.contains(byte: "/") && BackupFormat.isValid(path: BackupFormat.volumesPrefix + $0)
+    }
+    guard isSafe, plan.token == archive.manifest.cluster else {
+      throw CommandError("cluster.json in the backup \(archive.name) is invalid")
+    }
+    return plan
+  }
+
+  private static func history(in archive: BackupArchive, of source: ClusterPlan) -> HostHistory {
+    func json(_ name: String) -> JSONValue? {
+      archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
+    }
+    var history = HostHistory()
+    let servers = HostList(json("servers.json")) ?? source.membership?.servers ?? HostList()
+    history.record(
+      HostList(servers.hosts + [source.membership?.host].compactMap(\.self)), removed: [])
+    history.merge(HostHistory(json("pki/host-history.json")))
+    return history
+  }
+
+  /// `previous` is this host if `isPresent` is set, and otherwise the host that wrote the backup.
+  private static func host(_ values: FlagValues, after previous: Host, isPresent: Bool) throws
+    -> Host
+  {
+    let required: HostRoles = [.store, .controlPlane]
+    let roles = values.isGiven("roles") ? try values.roles() : previous.roles.union(required)
+    guard roles.isSuperset(of: required) else {
+      throw BadFlag("--roles: the restored host must have the roles store and control-plane")
+    }
+    guard isPresent else {
+      let detected = try HostPreflight.host(values, towards: nil)
+      var host = Host(name: detected.name, address: detected.address, roles: roles)
+      host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
+      return host
+    }
+    guard !values.isGiven("name") || values.text("name") == previous.name else {
+      throw BadFlag("--name: this host is already in the cluster as \(previous.name)")
+    }
+    let address = try values.address("address") ?? previous.address
+    var host = Host(name: previous.name, address: address, roles: roles)
+    (host.uid, host.podRangeIndex) = (previous.uid, previous.podRangeIndex)
+    if let objection = host.objection { throw BadFlag("--address: \(objection)") }
+    return host
+  }
+
+  private mutating func chooseAPIAddress(
+    _ membership: inout Membership, _ values: FlagValues, isNewHost: Bool
+  ) throws {
+    if values.isGiven("api-address") {
+      guard isNewHost else {
+        throw BadFlag("--api-address applies only to a restore on a new host")
+      }
+      membership.apiAddress =
+        values.text("api-address") == "none" ? nil : try values.address("api-address")
+    } else if let address = membership.apiAddress, isNewHost,
+      !membership.hostNetwork.contains(address) || address == membership.host.address
+    {
+      membership.apiAddress = nil
+      warnings.append(
+        "the restored cluster has no API virtual IP, because \(address) is not an unused address "
+          + "in this host's subnet \(membership.hostNetwork); to set one, use --api-address")
+    }
+  }
+}

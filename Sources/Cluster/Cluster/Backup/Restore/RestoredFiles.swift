@@ -1,0 +1,65 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+
+/// Writes the keys and settings of a backup to the cluster directory.
+///
+/// A file that exists is kept. A host of the cluster therefore keeps CAs that are newer than the
+/// backup, and a new host keeps the configuration files that the user has prepared.
+struct RestoredFiles {
+  let archive: BackupArchive
+  let target: RestoreTarget
+  let directory: ClusterDirectory
+  let steps: Steps
+
+  static let encryptionKey = "pki/store-encryption.key"
+
+  func install() throws {
+    if !Files.exists(directory.clusterFile) { try moveKeysAside() }
+    let generated = ["cluster.json", "servers.json", "pki/host-history.json"]
+    for (name, contents) in archive.clusterFiles.sorted(by: { $0.key < $1.key })
+    where !generated.contains(name) {
+      let path = "\(directory.path)/\(name)"
+      if !Files.exists(path) {
+        let isPublic = name.hasSuffix(bytes: ".crt") || name.hasSuffix(bytes: ".pub")
+        try Files.update(path, to: contents, mode: isPublic ? 0o644 : 0o600)
+      } else if name.hasSuffix(bytes: ".yaml"), try Files.read(path) != contents {
+        steps.done("settings", "kept \(path), which differs from the backup")
+      }
+    }
+    if let hosts = target.hosts {
+      try hosts.history.save(in: directory)
+      try Membership.keep(HostList(), in: directory)
+    }
+    try Files.replace(directory.clusterFile, with: target.plan.encoded)
+    steps.done("keys and settings", "restored to \(directory.path)")
+  }
+
+  /// Keys in a directory without a cluster may belong to another cluster.
+  private func moveKeysAside() throws {
+    let names = try Files.list(directory.pki).filter {
+      "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberData.previousPrefix)
+    }
+    if let previous = try MemberData.moveAside(names, in: directory.pki) {
+      steps.done("previous keys", previous)
+    }
+  }
+}
+
+extension ClusterDirectory {
+  var restoreJournalFile: String { run + "/restore.json" }
+
+  func restoreJournal() throws -> RestoreJournal? {
+    guard Files.exists(restoreJournalFile) else { return nil }
+    return RestoreJournal(try? JSONValue(parsing: try Files.read(restoreJournalFile)))
+  }
+
+  /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
+  func requireNoRestore() throws {
+    guard Files.exists(restoreJournalFile) else { return }
+    throw CommandError(
+      "a restore in \(path) has not finished", advice: "run 'keelson restore FILE' again")
+  }
+}

@@ -1,0 +1,77 @@
+public import Base
+
+/// What `keelson restore` knows about the archive and the host before it changes anything.
+public struct RestoreObservation: Hashable, Sendable {
+  public var manifest: BackupManifest
+  public var now: WallTime
+  public var isMultiHost = false
+  /// The identifier of the cluster in the cluster directory, if there is one.
+  public var presentCluster: String?
+  public var journal: RestoreJournal?
+  /// The other hosts of the old cluster on which a server still accepts connections.
+  public var respondingHosts: [String] = []
+  public var requiredBytes: UInt64 = 0
+  public var availableBytes: UInt64 = 0
+  /// The flags `--yes` and `--force`.
+  public var isConfirmed = false
+  public var isForced = false
+
+  public init(manifest: BackupManifest, now: WallTime) {
+    (self.manifest, self.now) = (manifest, now)
+  }
+
+  /// Whether the host was not part of the cluster before the first attempt of this restore.
+  public var isNewHost: Bool { presentCluster == nil || journal?.isNewHost == true }
+}
+
+/// One effect of a restore. Each can be interrupted and repeated.
+public enum RestoreStep: Hashable, Sendable {
+  /// Asks the user whether the current data is to be replaced.
+  case confirm
+  /// Builds the members' new data next to their current data.
+  case prepareStore
+  case stopCluster
+  /// While the journal exists, `keelson up` does not start the cluster.
+  case writeJournal(RestoreJournal)
+  case installFiles
+  /// Moves the members' current data aside, and the new data into its place.
+  case replaceStore
+  case restoreExtraEntries
+  /// Rewrites the host list while no other host can reach the store.
+  case updateHosts
+  case startCluster
+  case removeJournal
+}
+
+/// Decides whether a restore is safe, and which steps it takes.
+public enum RestorePlan {
+  private static let clockSkewMax = Duration.seconds(300)
+
+  public static func steps(for observed: RestoreObservation) throws(RestoreRefusal) -> [RestoreStep]
+  {
+    let manifest = observed.manifest
+    if let present = observed.presentCluster, present != manifest.cluster { throw .otherCluster }
+    guard observed.now.milliseconds >= manifest.created.milliseconds - clockSkewMax.milliseconds
+    else { throw .clockIsBehind(created: manifest.created) }
+    let isRepeated =
+      observed.journal?.archive == manifest.identifier && observed.presentCluster != nil
+    // The cluster may already have accepted writes, which a second installation would discard.
+    if isRepeated, observed.journal?.isInstalled == true { return [.startCluster, .removeJournal] }
+    guard observed.respondingHosts.isEmpty || observed.isForced else {
+      throw .serversRespond(observed.respondingHosts)
+    }
+    guard observed.requiredBytes <= observed.availableBytes else {
+      throw .diskIsFull(requiredBytes: observed.requiredBytes, available: observed.availableBytes)
+    }
+    let started = RestoreJournal(archive: manifest.identifier, isNewHost: observed.isNewHost)
+    var installed = started
+    installed.isInstalled = true
+    let hasCluster = observed.presentCluster != nil
+    var steps: [RestoreStep] = hasCluster && !isRepeated && !observed.isConfirmed ? [.confirm] : []
+    steps.append(.prepareStore)
+    if hasCluster { steps.append(.stopCluster) }
+    steps += [.writeJournal(started), .installFiles, .replaceStore, .restoreExtraEntries]
+    if observed.isMultiHost { steps.append(.updateHosts) }
+    return steps + [.writeJournal(installed), .startCluster, .removeJournal]
+  }
+}

@@ -1,0 +1,45 @@
+public import Base
+
+/// The reason why a restore does not start. Nothing has been changed.
+public enum RestoreRefusal: Error, Hashable, Sendable {
+  case otherCluster
+  case clockIsBehind(created: WallTime)
+  case serversRespond([String])
+  case diskIsFull(requiredBytes: UInt64, available: UInt64)
+  case hostWasRemoved(String)
+  /// The new host has the name or the address of this host, which stays in the cluster.
+  case conflict(Host)
+  case noPodRange
+
+  public var message: String {
+    switch self {
+    case .otherCluster: "the cluster directory contains a different cluster"
+    case .clockIsBehind(let created):
+      "this host's clock is earlier than the time of the backup (\(created.rfc3339))"
+    case .serversRespond(let hosts):
+      "the old cluster is still running on \(hosts.joined(separator: ", ")), "
+        + "so a restore would create a second cluster with the same keys"
+    case .diskIsFull(let required, let available):
+      "\((required >> 20) + 1) MiB of disk space are required, but \(available >> 20) MiB are free"
+    case .hostWasRemoved(let name): "the host \(name) was removed from the cluster"
+    case .conflict(let host):
+      "this host has the name or the address of the node \(host.name) (\(host.address))"
+    case .noPodRange: "the pod CIDR has no free /24 subnet for this host"
+    }
+  }
+
+  public var advice: String {
+    switch self {
+    case .otherCluster:
+      "choose another --dir, or delete that cluster with 'keelson down --purge' (single host) or "
+        + "'keelson reset'"
+    case .clockIsBehind: "correct the clock"
+    case .serversRespond:
+      "run 'keelson down' on each of these hosts; if another program is responding, use --force"
+    case .diskIsFull: "free up disk space, or choose another --dir"
+    case .hostWasRemoved: "run 'keelson reset --force' first (volumes are kept)"
+    case .conflict: "use a different --name or --address; to replace that node, use both of its own"
+    case .noPodRange: "use --name with the name of an old control plane host"
+    }
+  }
+}
