@@ -662,7 +662,7 @@ of this page describes members that you configure and start yourself with `keels
 | Task | Page |
 |---|---|
 | Read and write keys; use locks and elections | `keelson help store-cli` |
-| Back up and restore | `keelson help backups` |
+| Back up and restore | `keelson help snapshots` |
 | Set up users, passwords and tokens | `keelson help users` |
 | Restrict access by client certificate | `keelson help roles` |
 | Encrypt data at rest | `keelson help encryption` |
@@ -726,7 +726,7 @@ ExecStart=
 ExecStart=/usr/bin/keelson store serve $DAEMON_ARGS
 ```
 
-A member cannot use etcd's data directory. First restore an etcd snapshot into a new directory: `keelson help backups`.
+A member cannot use etcd's data directory. First restore an etcd snapshot into a new directory: `keelson help snapshots`.
 
 ### Listen URLs
 
@@ -857,6 +857,7 @@ Logging never blocks a member. If the log output is too slow, the member drops l
 | `own-reconcilers` | Write your own sidecar reconciler, as a script or in Swift |
 | `store-cli` | `keelson store` commands: keys, passwords, locks, mirroring and load tests |
 | `members` | Add, replace and remove members, and recover from quorum loss |
+| `snapshots` | Save and restore snapshots of the store, including to and from etcd |
 | `gateway` | Use the store's JSON API over HTTP |
 | `import` | Migrate a running etcd cluster and its kube-apiserver to the store |
 | `corruption` | Detect and repair data corruption |
@@ -1437,7 +1438,7 @@ the member list from the `peers` file in its data directory. To change a member'
 ## Recover from quorum loss
 
 Use this procedure if a majority of members is permanently lost. If no member survives, restore a backup instead:
-`keelson help backups`.
+`keelson help snapshots`.
 
 1. Check which members are still running. These commands work without a quorum:
 
@@ -1478,6 +1479,101 @@ directories after any of these operations: upgrading all members, using `--force
   meantime and all their URLs changed, replace the offline member too.
 - `keelson up` always starts the members that it created, at their original addresses, even if you have since added,
   removed or moved members.
+
+"""#),
+  ManualPage(topic: "snapshots", aliases: [], chapter: "Store", title: "Save and restore store snapshots", text: #"""
+# Save and restore store snapshots
+
+Use snapshots to back up members that you run with `keelson store serve`, and to move data to or from etcd. A snapshot
+is a single file in etcd's format: etcd can restore Keelson snapshots, and Keelson can restore etcd 3 snapshots. To back
+up a cluster with its keys and settings, use `keelson backup` instead (`keelson help backups`).
+
+```sh
+keelson store snapshot save backup.db --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
+keelson store snapshot status backup.db -w table    # verify the file
+```
+
+`keelson store snapshot save` reads from the most up-to-date member, and works even if the store has no leader. The file
+appears under its name only after it is complete, verified and synced to disk. If the store requires authentication,
+pass `--user root`, or the administrator's TLS files with `--cacert`, `--cert` and `--key`. If
+`keelson store snapshot status` succeeds, the snapshot can be restored.
+
+A snapshot contains every key with its retained history, and the leases, users, roles, password hashes and certificate
+roles (`keelson help roles`). **A snapshot is never encrypted.** Protect it as carefully as the data directories. Also
+keep a copy of each member's flags, TLS files and encryption key file.
+
+## Restore in place
+
+1. Stop all members.
+2. Restore every member from the same snapshot. If a member is encrypted, add `--encryption-key-file`.
+
+   ```sh
+   keelson store snapshot restore backup.db --data-dir /srv/m1 --in-place
+   ```
+
+3. Start the members with their usual flags, and check them with `keelson store endpoint health --cluster`.
+
+Each member keeps its name and peers. Its previous data is moved to a `before-restore-...` subdirectory, which you can
+delete.
+
+This also restores a cluster of which you have only a snapshot. Run `keelson down` on every store host, restore each
+directory in `/var/lib/keelson/store`, and run `keelson up --no-wait` on every store host. The encryption key file, if
+any, is `pki/store-encryption.key`. A multi-host cluster also needs its original `cluster.json` and `pki` directory.
+
+## Restore into new data directories
+
+Use this procedure if the data directories are lost, or to restore to a different set of members.
+
+1. Stop any remaining old members.
+2. On each new member, restore the same snapshot into an empty directory. Specify that member's name and peer URL. Use
+   the same `--initial-cluster` on every member:
+
+   ```sh
+   keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
+     --initial-advertise-peer-urls http://10.0.0.1:2380 \
+     --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
+   ```
+
+3. Start each member with the same `--data-dir`, `--name`, `--initial-advertise-peer-urls` and `--initial-cluster` that
+   you used to restore it (`keelson help store`).
+
+## Effects of a restore
+
+- **The revision increases by one billion** from the snapshot's revision, and all earlier history is compacted. The
+  compaction cancels watches, so clients reload their caches. Reloading discards any cached data that is newer than the
+  snapshot. You do not need to restart clients. To keep the revision and history, restore with `--bump-revision 0`. Use
+  that setting only if no client has used the store since you saved the snapshot.
+- **Increase `--bump-revision` each time you restore the cluster**, even from another snapshot, so that no revision
+  number is reused. This flag sets the amount added to the snapshot's revision. For example, use 3000000000 for the
+  second restore. Use the same value on every member. With `--in-place`, the restore fails if the value is so low that
+  revisions could be reused. Without `--in-place`, the restore cannot check the value.
+- **Leases** restart with their full TTL. Authentication tokens of type `simple` become invalid, so their users must log
+  in again.
+- **The cluster gets a new ID**, derived from the snapshot, the member IDs and `--bump-revision`. Members reject peers
+  that have a different cluster ID, including peers that were not restored. Restore either all members or none with
+  `--in-place`, because only `--in-place` preserves every member ID. A restore without `--in-place` changes the ID of
+  any member that was added after the cluster was created or that has a new address.
+
+## Restore an etcd snapshot
+
+A Keelson store member cannot use an etcd data directory. Instead, restore an etcd snapshot as described in "Restore
+into new data directories". To migrate a running etcd cluster, see `keelson help import`.
+
+Keelson uses certificate roles to limit the data that each client certificate can access. An etcd snapshot has no such
+roles, so any certificate would have full access. You must therefore supply roles with `--certificate-roles FILE`
+(`keelson help roles`), or accept full access with `--certificate-roles none`.
+
+The restore keeps etcd's users and roles, and whether authentication is enabled. It does not keep etcd's alarms. A copy
+of etcd's `member/snap/db` file has no checksum, so add `--skip-hash-check` to restore it.
+
+## Limits
+
+- A member sends at most four snapshots at a time. While a client downloads a snapshot, compaction cannot free old
+  revisions. The member therefore cancels the download if the client reads nothing for 30 seconds.
+- `keelson store snapshot status` and `keelson store snapshot restore` need as much memory as a store member that holds
+  the snapshot's data.
+- `keelson store snapshot status` counts the keys that existed when the snapshot was saved. etcdctl 3.4 reports a higher
+  number, because it also counts old revisions and internal entries.
 
 """#),
   ManualPage(topic: "gateway", aliases: [], chapter: "Store", title: "The JSON gateway", text: #"""
@@ -1730,7 +1826,7 @@ run `keelson store alarm disarm`.
 ## Recover a single-member store
 
 A single-member store has no peer from which to copy intact data. If the member cannot repair a damaged file by itself,
-it prints the file's name and exits with status 1. Restore a backup: `keelson help backups`.
+it prints the file's name and exits with status 1. Restore a backup: `keelson help snapshots`.
 
 If only the write-ahead log is damaged, you can keep the writes that precede the damage instead of restoring a backup.
 Start the member once with the flag shown in its error message, for example:
@@ -6223,7 +6319,7 @@ files.
 keelson status                                  # status of every component on this host
 keelson certs                                   # certificate expiry
 tail /var/lib/keelson/logs/supervise.log        # recent component restarts
-keelson store snapshot save backup.db           # back up the store
+keelson backup backup.tar                       # back up the store, keys and settings
 ```
 
 The default cluster directory is `/var/lib/keelson` for root, and `~/.keelson` for other users. To run `keelson`
@@ -6296,8 +6392,8 @@ To drain or shut down a node gracefully, see `keelson help nodes`.
 
 ## Back up, upgrade and renew certificates
 
-- **Back up** the running store with `keelson store snapshot save FILE`. A snapshot does not include volumes, add-on
-  data or the `pki` directory. See `keelson help backups`.
+- **Back up** the running cluster with `keelson backup FILE`, and restore it with `keelson restore FILE`. See
+  `keelson help backups`.
 - **Upgrade** with `keelson upgrade apply` after you install a new version. `keelson up` does not replace running
   processes. See `keelson help upgrades`.
 - **Certificates** are renewed automatically, but a kubeconfig that you copied elsewhere keeps its old certificate. See
@@ -6358,7 +6454,7 @@ the directory, and `rm -r` would delete their files too.
 | `hosts` | High availability: set up a multi-host cluster, add and remove hosts, recover from failures |
 | `fleet` | Set up and upgrade many hosts over SSH from an inventory file |
 | `upgrades` | Upgrade a running cluster, and roll back |
-| `backups` | Back up and restore the store, including to and from etcd |
+| `backups` | Back up a cluster, and restore it on the same host or a new one |
 | `nodes` | Node labels, reserved resources, eviction, shutdown, reboot and failure |
 | `logging` | Container log files, log rotation and log collectors |
 | `why` | Find out why a pod, workload or deletion is stuck |
@@ -7242,273 +7338,139 @@ no `keelson upgrade` command:
   ManualPage(topic: "backups", aliases: ["backup", "restore"], chapter: "Operations", title: "Back up and restore", text: #"""
 # Back up and restore
 
-To back up a running cluster, save a snapshot of its store. Restoring the snapshot returns the cluster to the saved
-state. A snapshot is a single file in etcd's format: etcd can restore Keelson snapshots, and Keelson can restore etcd 3
-snapshots.
+`keelson backup` writes a running cluster's store, keys and settings to one file. `keelson restore` brings the cluster
+back from that file, on the same host or on a new one.
 
 ```sh
-keelson store snapshot save backup.db
-keelson store snapshot status backup.db -w table    # verify the file
+keelson backup /srv/backup.tar     # on a control plane host; then copy the file to another machine
+keelson restore /srv/backup.tar    # on a host of the cluster, or on a new host
 ```
 
-`keelson store snapshot save` reads from the most up-to-date store member, and works even if the store has no leader.
-The file appears under the name that you specify only after it is complete, verified and synced to disk.
-`keelson store snapshot status` verifies the whole file; if it succeeds, the snapshot can be restored. If the file has
-no checksum, pass `--skip-hash-check` to `snapshot restore`.
+Both commands also work for `keelson up` and `keelson store up`. For standalone store members and etcd snapshots, see
+`keelson help snapshots`. On this page, `DIR` is the cluster directory.
 
-On this page, `DIR` is the cluster directory: `$KEELSON_DIR` if set, otherwise `/var/lib/keelson` for root and `~/.keelson` for
-other users.
+## Back up
 
-## Contents of a snapshot
+```sh
+keelson backup                                         # writes keelson-TIME.tar to the working directory
+keelson backup backup.enc --passphrase-file /root/key  # encrypts the backup
+keelson backup --verify backup.enc --passphrase-file /root/key
+```
 
-A snapshot contains every key with its retained history, and therefore all Kubernetes objects. It also contains the
-store's leases, users, roles and password hashes. It includes the certificate roles, which define the keys that each
-client certificate can access (`keelson help roles`).
+The backup reads from the most up-to-date store member, and works even if the store has no quorum. The file appears
+under its name only after it is complete, synced and verified. Only its owner can read it. An existing file is replaced
+only with `--overwrite`. If the command is killed, delete the `.partial` file that it leaves.
 
-**A snapshot is never encrypted, and it includes all Secrets.** Protect it as carefully as the store's data directories.
+**A backup contains all Secrets and the private keys of the certificate authorities (CAs).** Encrypt it with
+`--passphrase-file`, and keep the passphrase outside the cluster. Take a new backup after you rotate the CAs.
 
-Back up the following separately:
+A backup contains all Kubernetes objects, the CAs, the service account key, the store encryption key, the host list, the
+add-ons' settings, `cluster.json`, `registries.yaml` and `scheduler.yaml`. It does not contain the following:
 
-| Not in a snapshot | Location | If it is lost |
+| Not in a backup | Location | If it is lost |
 |---|---|---|
-| Certificates, private keys and the service account signing key | `DIR/pki` | Existing kubeconfigs and service account tokens stop working |
-| The cluster's settings | `DIR/cluster.json`, `DIR/certificate-roles.json` | You must repeat the original flags of `keelson up` |
-| Configuration files that you added | `DIR/registries.yaml`, `DIR/scheduler.yaml` | You must write them again |
 | Data in PersistentVolumes | `DIR/nodes/NODE/volumes`, and any `hostPath` directories | The PVCs are restored without their data |
-| Add-on settings and data, such as metrics and registry images | `DIR/addons` | The add-ons' data is gone |
+| Add-on data, such as metrics and registry images | `DIR/addons/NAME/data` | The add-ons start without it |
 | Container images | `DIR/images` | Nodes pull the images again; you must import or build local images again |
 | Pod logs and `emptyDir` volumes | `DIR/nodes/NODE` | Pods start without them |
 
-In a multi-host cluster, the snapshot includes the certificate authorities (CAs). The CAs' private keys are stored
-encrypted. The key that decrypts them is in `DIR/pki/cluster.key` on the control plane hosts.
+## Restore
 
-## Single-host cluster (`keelson up`)
+Restore only to undo changes, or if all store members have lost their data. If a member survives, recover as described
+in `keelson help hosts`, which preserves the writes after the backup.
 
-If you started only the store, with `keelson store up`, replace `keelson up` and `keelson down` below with
-`keelson store up` and `keelson store down`.
+`keelson restore` verifies the whole file, the disk space and the host before it changes anything. It then starts the
+cluster and prints the remaining steps. If it is interrupted, run it again; `keelson up` fails until you do.
 
-### Back up
+### On a new host
 
-1. Save and verify a snapshot while the cluster is running:
-
-   ```sh
-   keelson store snapshot save backup.db
-   keelson store snapshot status backup.db -w table
-   ```
-
-2. Archive the certificates and settings. Repeat this step after you change settings or rotate the CAs.
+1. Make sure that the old store and control plane hosts stay off. The restore fails if one of them responds.
+2. Install Keelson on the new host, which can have any name and address. Run:
 
    ```sh
-   DIR=/var/lib/keelson      # without root: DIR=~/.keelson
-   (umask 077; tar -C "$DIR" -czf config.tar.gz pki cluster.json certificate-roles.json)
+   keelson restore backup.tar
    ```
 
-3. Copy `backup.db` and `config.tar.gz` to a secure location on another machine, together with any volume data, add-on
-   data and configuration files that you need.
-
-### Restore
-
-1. Stop the cluster. This also stops its pods.
+3. In a multi-host cluster, reconnect each worker node. Its pods keep running, and it needs no token:
 
    ```sh
-   keelson down
+   keelson up --server NEW_ADDRESS
    ```
 
-2. Restore the same snapshot into the data directory of **every** member. If the store is encrypted, add
-   `--encryption-key-file "$DIR/pki/store-encryption.key"` to the command below.
+   Nodes reconnect without this command if the new host has the address of an old store host. They also follow the API
+   virtual IP, unless the cluster uses `--pki simple`.
+
+4. Run `systemctl enable --now keelson` on the new host. To add control plane hosts, run
+   `keelson token create --roles all`.
+
+The new host becomes the only store and control plane host. The old ones are removed with their Nodes, so replacements
+can use their names and addresses. Their PersistentVolumes are kept. If an old one has survived, run
+`keelson reset --force` on it, which keeps its volumes, and join it again under the same name.
+
+Existing kubeconfigs and service account tokens stay valid. The API virtual IP is kept if it is in the new host's
+subnet. Otherwise, choose one with `--api-address`, and change the `server` in your kubeconfigs. `--name`, `--address`
+and `--roles` work as for `keelson init`. With the name of an old host, the new host takes over that host's Node.
+
+### On a host of the cluster
+
+1. In a multi-host cluster, run `keelson down` on every other host with the `store` role. Worker nodes can keep running.
+2. Run the restore, and confirm it or add `--yes`. It restarts the pods on this host.
 
    ```sh
-   DIR=/var/lib/keelson      # without root: DIR=~/.keelson
-   for member in "$DIR"/store/*/; do
-     keelson store snapshot restore backup.db --data-dir "$member" --in-place
-   done
+   keelson restore backup.tar
    ```
 
-3. Start the cluster and check it:
+3. On each of the other store hosts, run the following command with the address of the restored host. It moves the
+   member's data aside, and adds a new member:
 
    ```sh
-   keelson up
-   keelson status
+   keelson up --server ADDRESS
    ```
 
-Each member's previous data is moved to a `before-restore-...` subdirectory of its data directory. You can delete these
-subdirectories after you have checked the cluster.
+Only the store is rolled back. The host keeps its current keys, CAs and settings, and gets only missing files from the
+backup. Each member's previous data is in `DIR/store/MEMBER/before-restore-TIME`, which you can delete.
 
-### Restore after losing the host or the cluster directory
+### Effects of a restore
 
-1. Install Keelson. Unpack the certificates and settings into an empty cluster directory at the original path:
+The store gets a new cluster ID and a much higher revision, and its history is compacted. Clients therefore list their
+objects again, without a restart. The revision is derived from the clock, so repeated restores never reuse one.
 
-   ```sh
-   DIR=/var/lib/keelson      # without root: DIR=~/.keelson
-   mkdir -m 700 "$DIR"
-   tar -C "$DIR" -xzf config.tar.gz
-   ```
-
-2. Run `keelson up`. It uses the saved settings to start a cluster with an empty store. If the old store was encrypted,
-   you already restored its key in step 1.
-3. Follow the steps in "Restore" for a single-host cluster. Before you run `keelson up` in that procedure, copy your
-   volume data, add-on data and configuration files back to their original locations.
-
-If you have no archive of the certificates and settings (`config.tar.gz`), install Keelson and run `keelson up` with the
-original flags in place of steps 1 and 2. The cluster then gets new CAs and keys, so all clients need the new
-kubeconfig.
-
-### Back up everything, with downtime
-
-To back up the store, certificates, volumes, images and add-on data together, copy the whole cluster directory while the
-cluster is stopped:
-
-```sh
-keelson down
-cp -a /var/lib/keelson /srv/keelson-backup
-keelson up
-```
-
-To restore, stop the cluster, replace the cluster directory with the copy, and run `keelson up`. Then restart all
-external clients that use watches, because the copy has an older store revision than they last saw.
-
-## Multi-host cluster (`keelson init` and `keelson join`)
-
-Run all commands as root. `keelson hosts` lists the hosts and their roles.
-
-### Back up
-
-1. On one control plane host, save and verify a snapshot. It covers the whole cluster.
-
-   ```sh
-   keelson store snapshot save backup.db
-   keelson store snapshot status backup.db -w table
-   ```
-
-2. On each host with the `store` or `control-plane` role, archive the host's certificates and settings:
-
-   ```sh
-   (umask 077; tar -C /var/lib/keelson -czf config.tar.gz pki cluster.json certificate-roles.json)
-   ```
-
-3. Copy the files to a machine outside the cluster. Back up volume data on each node separately.
-
-### Restore
-
-Restore a snapshot only if you need to undo changes, or if all store members have lost their data. If only some members
-lost their data, replace their hosts instead (`keelson help hosts`), which preserves writes made after the snapshot.
-
-1. Copy the same `backup.db` to every host with the `store` role.
-2. Run `keelson down` on every host with the `store` role. This also stops the pods on those hosts. Other hosts can keep
-   running. Do not continue until all members have stopped.
-3. On each host with the `store` role, restore the store member that runs there. `NAME` is the host's name in
-   `keelson hosts`. If the member is encrypted, add `--encryption-key-file /var/lib/keelson/pki/store-encryption.key` to
-   the command below.
-
-   ```sh
-   keelson store snapshot restore backup.db --data-dir /var/lib/keelson/store/NAME-store --in-place
-   ```
-
-4. Run `keelson up --no-wait` on every host with the `store` role. Without `--no-wait`, the first host would wait for a
-   quorum and fail after 30 seconds.
-5. Run `keelson up` again on each host to wait for readiness. Then check `keelson status` and `keelson hosts`.
-
-`keelson store snapshot restore --in-place` reads a member's identity from the member's existing data directory. If any
-member's directory is lost, you cannot use `--in-place`. Rename the remaining data directories, and follow "Restore into
-new data directories" below for **all** members. Use `/var/lib/keelson/store/NAME-store` as the data directory,
-`NAME-store` as the member name, and `https://ADDRESS:2380` as the peer URL, where `NAME` and `ADDRESS` are the host's
-name and address. If a host lost its whole cluster directory, first unpack that host's `config.tar.gz` (see "Back up")
-into `/var/lib/keelson`.
-
-## Standalone members (`keelson store serve`)
-
-### Back up
-
-Save a snapshot. If the store requires authentication, pass `--user root` to `keelson store snapshot save`, or pass the
-administrator's TLS files with `--cacert`, `--cert` and `--key`.
-
-```sh
-keelson store snapshot save backup.db --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
-keelson store snapshot status backup.db -w table
-```
-
-Also keep a copy of each member's flags, TLS files and encryption key file.
-
-### Restore in place
-
-1. Stop all members.
-2. Restore every member from the same snapshot. If a member is encrypted, pass its key file to the command below with
-   `--encryption-key-file`.
-
-   ```sh
-   keelson store snapshot restore backup.db --data-dir /srv/m1 --in-place
-   ```
-
-3. Start the members with their usual flags, and check them with `keelson store endpoint health --cluster`.
-
-Each member keeps its name and peers. Its previous data is moved to a `before-restore-...` subdirectory, which you can delete.
-
-### Restore into new data directories
-
-Use this procedure if the data directories are lost, or to restore to a different set of members.
-
-1. Stop any remaining old members.
-2. On each new member, restore the same snapshot into an empty directory. Specify that member's name and peer URL. Use
-   the same `--initial-cluster` on every member:
-
-   ```sh
-   keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
-     --initial-advertise-peer-urls http://10.0.0.1:2380 \
-     --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
-   ```
-
-3. Start each member with the same `--data-dir`, `--name`, `--initial-advertise-peer-urls` and `--initial-cluster` that
-   you used to restore it (`keelson help store`).
-
-## Effects of a restore
-
-- **The revision increases by one billion** from the snapshot's revision, and all earlier history is compacted. The
-  compaction cancels watches, so clients reload their caches. Reloading discards any cached data that is newer than the
-  snapshot. You do not need to restart clients. To keep the revision and history, restore with `--bump-revision 0`. Use
-  that setting only if no client has used the store since you saved the snapshot.
-- **Increase `--bump-revision` each time you restore the cluster**, even from another snapshot, so that no revision
-  number is reused. This flag of `keelson store snapshot restore` sets the amount added to the snapshot's revision. For
-  example, use 3000000000 for the second restore. Use the same value on every member. With `--in-place`, the restore
-  fails if the value is so low that revisions could be reused. Without `--in-place`, the restore cannot check the value.
-- **Store leases** restart with their full TTL. Authentication tokens of type `simple` become invalid, so their users
-  must log in again.
-- **The cluster gets a new ID**, derived from the snapshot, the member IDs and the `--bump-revision` flag of
-  `keelson store snapshot restore`. Members reject peers that have a different cluster ID, including peers that were not
-  restored. Restore either all members or none with `--in-place`, because only `--in-place` preserves every member ID. A
-  restore without `--in-place` changes the ID of any member that was added after the cluster was created or that has a
-  new address.
-
-| Change made after the snapshot | Result of the restore |
+| Change made after the backup | Result of the restore |
 |---|---|
-| A host joined | The host registers again automatically, or at its next `keelson up` |
-| A host was removed | The host stays removed, because the other hosts record removals outside the store, in `DIR/pki/host-history.json` |
-| A pod was created | Its node stops the pod |
-| A PVC was created | The PVC is gone, but the node keeps the volume's data; to reattach it, see `keelson help storage` |
-| A PVC was deleted | The PVC is restored without its data |
+| A worker node joined | It registers again when it reconnects. If the new host has a firewall, first run `keelson token create`, which opens port 6444 to unknown hosts. |
+| A host was removed | It stays removed, because hosts record removals in `DIR/pki/host-history.json`. On a new host, run `keelson hosts remove` again. |
+| The CAs were rotated | A host of the cluster keeps the new CAs. A new host has the old ones, so nodes that use the new CAs must run `keelson reset --force` and join with a token from `keelson token create --replace NAME`. |
+| A pod was created | Its node stops the pod. |
+| A PVC was created | The PVC is gone, but the node keeps the volume's data. To reattach it, see `keelson help storage`. |
+| A PVC was deleted | The PVC is restored without its data. |
 
-If a host joined after the snapshot, `keelson hosts` shows it as `not registered` until it registers again. That host's
-name, address and pod CIDR stay reserved unless you run `keelson hosts remove`.
+`keelson hosts` shows a host that joined after the backup as `not registered` until it reconnects. Its name, address
+and pod CIDR stay reserved unless you run `keelson hosts remove`.
 
-## Restore an etcd snapshot
+## File format
 
-A Keelson store member cannot use an etcd data directory. Instead, restore an etcd snapshot as described in "Restore
-into new data directories". To migrate a running etcd cluster, see `keelson help import`.
+An unencrypted backup is a tar file with these entries:
 
-Keelson uses certificate roles to limit the data that each client certificate can access. An etcd snapshot has no such
-roles, so any certificate would have full access. You must therefore supply roles with `--certificate-roles FILE`
-(`keelson help roles`), or accept full access with `--certificate-roles none`.
+| Entry | Contents |
+|---|---|
+| `manifest.json` | The format version, the time, the host and the revision |
+| `store/snapshot.db` | The store snapshot, in etcd's format |
+| `cluster/` | Files of the cluster directory |
+| `SHA256SUMS` | The checksums of all other entries, for `sha256sum -c` |
 
-The restore keeps etcd's users and roles, and whether authentication is enabled. It does not keep etcd's alarms. A copy
-of etcd's `member/snap/db` file has no checksum, so add `--skip-hash-check` to restore it.
+An entry above 16 MiB continues in `NAME.part000001` and so on. To join the parts, run `cat NAME*`.
+
+An encrypted backup starts with `KEELBAK\n`, the version and the iteration count (little-endian, 32 bits each), and a
+salt of 32 bytes. The key is derived with PBKDF2-HMAC-SHA256. An empty message follows, and then the tar file in
+messages of 64 KiB, of which only the last is shorter. Each message is 16 random bytes, the AES-256-GCM ciphertext and
+the tag. Its key is the HMAC-SHA256 of the random bytes, and its nonce is zero. It authenticates the header and its own
+index (little-endian, 64 bits).
 
 ## Limits
 
-- A member sends at most four snapshots at a time. While a client downloads a snapshot, compaction cannot free old
-  revisions. The member therefore cancels the download if the client reads nothing for 30 seconds.
-- `keelson store snapshot status` and `keelson store snapshot restore` need as much memory as a store member that holds
-  the snapshot's data.
-- `keelson store snapshot status` counts the keys that existed when the snapshot was saved. etcdctl 3.4 reports a higher
-  number, because it also counts old revisions and internal entries.
+- A restore needs as much memory as a store member. For an encrypted store, it also keeps the snapshot in memory.
+- A backup has the add-on settings and the store encryption key of only the host that wrote it.
+- PersistentVolumes contain the path of the cluster directory. To use copied volumes, restore to the same path.
 
 """#),
   ManualPage(topic: "nodes", aliases: ["budgets"], chapter: "Operations", title: "Node maintenance, eviction and failure", text: #"""

@@ -12,7 +12,7 @@ extension Command {
       substitutes: [
         "status": "'keelson status' or 'keelson store endpoint status'",
         "backup": "'keelson store snapshot save FILE'", "delete": "'keelson store del'",
-        "restore": "the steps in 'keelson help backups'",
+        "restore": "the steps in 'keelson help snapshots'",
       ]),
     name: "store", arrange: { StoreCommand.verbFirst(StoreVerbs.exact($0)) })
 }

@@ -39,7 +39,7 @@ extension Command {
       if let former = outcome.former {
         say("The previous data was moved to \(former).")
       } else {
-        say("Running members are not affected. For the next steps, see 'keelson help backups'.")
+        say("Running members are not affected. For the next steps, see 'keelson help snapshots'.")
       }
     }
   }
