@@ -66,7 +66,9 @@ public struct Inquiry {
     case .service?: return explain(service: object)
     case .ingress?: return explain(ingress: object)
     case .networkPolicy?: return explain(policy: object)
-    case .node?: return trouble(ofNode: object.meta.name) ?? Explanation("\(object.title) is ready")
+    case .node?:
+      return trouble(ofNode: object.meta.name) ?? pressure(on: object)
+        ?? Explanation("\(object.title) is ready")
     case .namespace?: return Explanation("\(object.title) is active")
     default:
       return Explanation(
@@ -115,6 +117,20 @@ public struct Inquiry {
     return message.isEmpty
       ? Explanation("node/\(name) is not ready")
       : Explanation("node/\(name) is not ready", clause(of: message))
+  }
+
+  /// Explains the pressure conditions of a node; nil if it has none.
+  private func pressure(on node: StoredObject) -> Explanation? {
+    let conditions = node.json["status"]?["conditions"]?.array ?? []
+    let active = [
+      ("DiskPressure", "disk space"), ("MemoryPressure", "memory"), ("PIDPressure", "process IDs"),
+    ].filter { type, _ in
+      conditions.contains { $0["type"]?.string == type && $0["status"] == "True" }
+    }
+    guard !active.isEmpty else { return nil }
+    return Explanation(
+      "\(node.title) evicts pods and rejects new ones", "it has \(listed(active.map(\.0)))",
+      remedy: "free up \(listed(active.map(\.1))) on its host")
   }
 
   /// Returns the message of the newest warning about an object, of one of these reasons if any.
