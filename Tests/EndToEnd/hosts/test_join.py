@@ -58,7 +58,7 @@ class Joined(machines.Case):
 
     def test_the_loss_of_any_one_host_costs_under_three_seconds_and_no_write(self):
         # No loss is worse than that of the host which has the API's address and leads the store.
-        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status")]
+        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         holder.run(f"keelson store move-leader {holder.name}-store")
         self.assertGreater(self.check_loss(holder, self.hosts), 0.5)
         for victim in self.hosts * lab.WHOLE:
@@ -96,7 +96,7 @@ class Joined(machines.Case):
             lab.until(lambda: victim.name in chosen()[1:], "the host to stand by")
 
     def test_an_api_server_goes_on_when_the_host_of_the_member_that_it_asks_vanishes(self):
-        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status")]
+        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         # Its calls move to the next member of its list, and stay there.
         with machines.Writer(holder) as writer:
             holder.run(f"kill -KILL $(cut -d' ' -f1 /var/lib/keelson/run/{holder.name}-store.pid)")
@@ -105,7 +105,7 @@ class Joined(machines.Case):
         self.check_loss(next(host for host in self.controls if host is not holder), self.hosts)
 
     def test_the_address_leaves_a_host_that_is_cut_off_from_the_other_members(self):
-        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status")]
+        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         with machines.Writer(holder) as writer:
             holder.run("nft 'table ip cut { chain in { type filter hook input priority 0; tcp dport 2379-2380 ip saddr != 127.0.0.1 drop"
                        "; tcp sport 2379-2380 ip saddr != 127.0.0.1 drop; }; }'")
@@ -139,7 +139,7 @@ class Joined(machines.Case):
         self.nodes[0].run("keelson certs renew; keelson certs")
 
     def test_the_address_stays_while_its_host_waits_for_the_certificate_files(self):
-        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status")]
+        holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         others = [host for host in self.controls if host is not holder]
 
         def await_same_authorities():

@@ -2,11 +2,8 @@ import Base
 import ClusterCore
 import CommandKit
 import EventLoop
-import JSON
 import Linux
 import NodeAgent
-import Objects
-import StoreClient
 
 /// The checks of `keelson doctor` for an existing cluster.
 struct ClusterChecks {
@@ -15,44 +12,28 @@ struct ClusterChecks {
   let loop: EventLoop
 
   func run(into report: inout DoctorReport) async {
-    await report.check("certificates") { try certificates() }
-    var isRunning = false
-    await report.check("components") {
-      isRunning = try ClusterProcesses(folder: directory).isSupervised()
-      guard isRunning else {
-        let command = plan.isStoreOnly ? "keelson store up" : "keelson up"
-        return [.failed("the cluster supervisor is not running", fix: "run '\(command)'")]
+    await report.check("cluster") {
+      let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
+      let results = health.findings.map { finding -> CheckResult in
+        let fix = finding.fix.split(byte: "\n").joined(separator: "; ")
+        return finding.severity == .info
+          ? .warning(finding.message, fix: fix) : .failed(finding.message, fix: fix)
       }
-      let problems = try await ClusterStatus.read(plan, folder: directory, loop: loop)
-        .problems(in: directory)
-      return problems.isEmpty ? [.passed("all components on this host are healthy")] : problems
+      return results.isEmpty ? [.passed("'keelson status' finds no problems")] : results
     }
-    guard isRunning else { return }
+    guard (try? ClusterProcesses(folder: directory).isSupervised()) == true else { return }
     await report.check("hosts") { try hosts() }
-    await report.check("nodes") { try await nodes() }
     await report.check("pod network") {
       let check = PodNetworkCheck(plan: plan, directory: directory, loop: loop)
       return try await check.run(timeout: .seconds(5)).map { [.passed($0)] } ?? []
     }
   }
 
-  private func certificates() throws -> [Finding] {
-    let table = try directory.withFilesLocked {
-      try CertificateTable(plan, folder: directory, now: Machine.wallTime())
-    }
-    if table.isSound { return [.passed("all certificates are valid")] }
-    return [
-      .failed(
-        "a certificate is missing, invalid or overdue for renewal; 'keelson certs' lists them",
-        fix: "check the host's clock, then run 'keelson certs renew'")
-    ]
-  }
-
   /// Connects to each port that this host uses on the other hosts.
-  private func hosts() throws -> [Finding] {
+  private func hosts() throws -> [CheckResult] {
     let hosts = try plan.otherHosts(in: directory)
     guard !hosts.isEmpty else { return [] }
-    let findings = hosts.compactMap { host -> Finding? in
+    let findings = hosts.compactMap { host -> CheckResult? in
       // One finding for each host keeps the check short if the host is down.
       for port in ports(on: host) {
         do throws(Errno) {
@@ -82,27 +63,5 @@ struct ClusterChecks {
       ports.append(Membership.agentPort)
     }
     return ports
-  }
-
-  private func nodes() async throws -> [Finding] {
-    guard plan.roles.contains(.controlPlane) else { return [] }
-    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
-    let store = HostStore(try access.client(timeout: .seconds(5)))
-    let nodes = try await store.closing {
-      try await ObjectAccess(client: store.client).list(.node, in: nil).objects
-    }
-    let findings = nodes.flatMap { node in
-      (node.json["status"]?["conditions"]?.array ?? []).compactMap { condition -> Finding? in
-        let (type, status) = (condition["type"]?.string ?? "", condition["status"]?.string ?? "")
-        let isProblem =
-          type == "Ready" ? status != "True" : type.hasSuffix(bytes: "Pressure") && status == "True"
-        guard isProblem else { return nil }
-        return .failed(
-          "node \(node.meta.name) has the condition \(type)=\(status): "
-            + (condition["message"]?.string ?? ""),
-          fix: "run 'keelson why node/\(node.meta.name)'")
-      }
-    }
-    return findings.isEmpty ? [.passed("\(nodes.count) of \(nodes.count) are ready")] : findings
   }
 }

@@ -2,7 +2,7 @@ import Base
 import CommandKit
 
 /// One result of a check of `keelson doctor`.
-enum Finding {
+enum CheckResult {
   case passed(String)
   /// A limitation that does not affect the exit code.
   case warning(String, fix: String)
@@ -22,7 +22,7 @@ struct DoctorReport {
   }
 
   /// Runs a check. An error counts as a failure, and the remaining checks still run.
-  mutating func check(_ name: String, _ body: () async throws -> [Finding]) async {
+  mutating func check(_ name: String, _ body: () async throws -> [CheckResult]) async {
     do {
       add(name, try await body())
     } catch let error as CommandError {
@@ -32,7 +32,7 @@ struct DoctorReport {
     }
   }
 
-  mutating func add(_ name: String, _ findings: [Finding]) {
+  mutating func add(_ name: String, _ findings: [CheckResult]) {
     for finding in findings {
       switch finding {
       case .passed(let text): Self.show("ok", name, text, fix: "")

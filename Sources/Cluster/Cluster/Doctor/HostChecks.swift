@@ -18,7 +18,7 @@ struct HostChecks {
     await report.check("firewall") { try firewall() }
   }
 
-  private func containers() throws -> [Finding] {
+  private func containers() throws -> [CheckResult] {
     if let plan, !plan.roles.contains(.node) { return [] }
     let usesProcesses = plan?.nodeSettings.runtime == .process
     guard Machine.userID == 0 || plan?.nodeSettings.runtime == .containers, !usesProcesses else {
@@ -31,7 +31,7 @@ struct HostChecks {
     var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [])
     planned.nodeSettings.runtime = .containers
     var findings = try HostPreflight(plan: planned, folder: directory).nodeProblems().map {
-      Finding.failed($0.message, fix: $0.advice)
+      CheckResult.failed($0.message, fix: $0.advice)
     }
     if findings.isEmpty, plan?.network.isOn == false {
       findings.append(
@@ -42,19 +42,21 @@ struct HostChecks {
     return findings.isEmpty ? [.passed("the host meets the requirements for pods")] : findings
   }
 
-  private func disk() throws -> [Finding] {
+  private func disk() throws -> [CheckResult] {
     var path = directory.path
     while !Files.exists(path), path.utf8.count > 1 { path = Files.folder(of: path) }
-    let space = try Files.space(path)
-    let text =
-      "\(mebibytes(space.availableBytes)) of \(mebibytes(space.totalBytes)) free in \(path)"
+    let disk = try HostHealth.Disk(measuring: path)
+    let (free, total) = (UInt64(disk.availableBytes), UInt64(disk.totalBytes))
+    let text = "\(mebibytes(free)) of \(mebibytes(total)) free in \(path)"
     let fix = "free up disk space; pods are evicted when the disk is almost full"
-    if space.availableBytes < ClusterStart.freeBytesMin { return [.failed(text, fix: fix)] }
-    return [space.availableBytes < space.totalBytes / 10 ? .warning(text, fix: fix) : .passed(text)]
+    // The cluster checks report the disk of an existing cluster.
+    if plan != nil { return disk.isAlmostFull ? [] : [.passed(text)] }
+    if free < ClusterStart.freeBytesMin { return [.failed(text, fix: fix)] }
+    return [disk.isAlmostFull ? .warning(text, fix: fix) : .passed(text)]
   }
 
   /// Finds other programs on the ports of components that are not running.
-  private func ports() throws -> [Finding] {
+  private func ports() throws -> [CheckResult] {
     guard let plan else { return [] }
     let processes = try ClusterProcesses(folder: directory)
     let taken = try plan.listeners.filter {
@@ -67,7 +69,7 @@ struct HostChecks {
     }
   }
 
-  private func firewall() throws -> [Finding] {
+  private func firewall() throws -> [CheckResult] {
     guard Machine.userID == 0 else { return [] }
     var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [ClusterPlan.nodeName(0)])
     if plan == nil { planned.network.isOn = true }

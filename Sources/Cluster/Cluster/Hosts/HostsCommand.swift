@@ -31,6 +31,11 @@ extension Command {
         ]
       }
       say(TextTable.kubectl.text([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
+      let health = try await ClusterObserver(plan: plan, directory: folder, loop: loop).health()
+      for finding in health.findings where finding.severity != .info {
+        complain("Warning: \(finding.message)")
+      }
+      if health.needsAction { complain("Run 'keelson status' for the fixes.") }
       return 0
     }
   }

@@ -10,13 +10,10 @@ import NodeAgent
 import NodeAgentCore
 import StoreClient
 
-/// What of a cluster runs, as seen now.
+/// The state of the cluster's processes on this host.
 struct ClusterStatus {
   var supervisor: ProcessStatus?
   var members: [Member] = []
-  var alarms = StoreAlarms()
-  /// The message about unreadable keys, if the store has any.
-  var unreadableKeys: String?
   var nodes: [Node] = []
   var components: [Component] = []
   var apiServers: [APIServer] = []
@@ -25,27 +22,27 @@ struct ClusterStatus {
   /// Nil for a cluster on one host.
   var keeper: HostAgentStatus?
   var addOns: [(name: String, process: ProcessStatus?)] = []
+  /// Whether a linearizable read succeeded at any member.
+  var reachesStore = false
 
   struct APIServer {
     let plan: ClusterAPIServer
     let process: ProcessStatus?
     let state: Readiness
+    var unreadableKeys = 0
   }
 
   struct Member {
     let plan: ClusterPlan.Member
     let process: ProcessStatus?
-    /// What it answered, or why it did not.
-    let status: Result<StatusResponse, StoreError>
+    let probe: MemberProbe
   }
 
   struct Node {
     let name: String
     let process: ProcessStatus?
-    /// Nil where the store could not be asked.
-    let hasHeartbeat: Bool?
-    /// The agent's reason for which the node takes no pods; nil where it gives none.
-    let notReady: String?
+    /// Nil if the store could not be read.
+    let health: NodeHealth?
     /// Nil in a cluster without a network.
     let address: IPAddress?
     /// The addresses of its pods; nil where these are processes unless they ask otherwise.
@@ -57,8 +54,9 @@ struct ClusterStatus {
   }
 
   struct Component {
-    let name: String
+    let plan: ClusterComponent
     let process: ProcessStatus?
+    let liveness: Readiness
     /// The reconcilers that it leads; nil where the store could not be asked.
     let leads: [String]?
     let stands: Bool
@@ -73,66 +71,62 @@ struct ClusterStatus {
     let restarts: Int64
   }
 
+  /// The timeout of each request.
+  static let timeout = Duration.seconds(2)
+
+  /// Queries all processes concurrently, so that several hung ones cost only one timeout.
   static func read(
     _ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop
   ) async throws -> ClusterStatus {
     let processes = try ClusterProcesses(folder: folder)
     let access = StoreAccess(plan: plan, folder: folder, loop: loop)
-    var view = ClusterStatus(supervisor: try processes.supervisor())
-    for member in plan.members {
-      let client = try access.client([member.clientURL], timeout: .seconds(1))
-      let status: Result<StatusResponse, StoreError>
-      do throws(StoreError) {
-        status = .success(try await client.status())
-      } catch {
-        status = .failure(error)
-      }
-      await client.close()
-      view.members.append(
-        Member(plan: member, process: try processes.process(member.name), status: status))
-    }
-    let client = try access.client(timeout: .seconds(2))
-    await view.readAlarms(client)
-    let settings = plan.nodeSettings
+    let probe = ReadinessProbe(loop: loop)
     let network = plan.activeNetwork(in: folder)
+    async let members = plan.members.concurrentMap { member in
+      let probe = await MemberProbe(member, host: plan.hostName, url: member.clientURL, access)
+      return Member(plan: member, process: try processes.process(member.name), probe: probe)
+    }
+    async let servers = plan.apiServers.concurrentMap { try await read($0, access, processes) }
+    async let liveness = plan.components.concurrentMap { await probe.liveness(of: $0) }
+    let networkDaemons = network?.daemons ?? []
+    async let daemons = networkDaemons.concurrentMap { daemon in
+      guard let network = plan.activeNetwork(in: folder) else { return Readiness.ready }
+      return try await probe.state(of: daemon, in: network, processes)
+    }
+    let stored = try await StoredState.read(access)
+
+    var view = ClusterStatus(supervisor: try processes.supervisor())
+    (view.members, view.apiServers) = try await (members, servers)
+    view.reachesStore = stored.records != nil
     var reports: [String: ProxyReport] = [:]
     for (index, node) in plan.nodes.enumerated() {
-      let entries = await entries(of: node, client)
+      let (entries, keys) = (stored.nodes[node], NodeKeys(node: node))
       let report = object(entries?.first { $0.key == ProxyReport.key(node) })
       reports[node] = report.object.map(ProxyReport.init)
+      let usesContainers = plan.nodeSettings.runtime == .containers
       view.nodes.append(
         Node(
           name: node, process: try processes.process(node),
-          hasHeartbeat: entries.map { known in
-            known.contains { $0.key == NodeKeys(node: node).heartbeat }
-          },
-          notReady: notReady(entries ?? [], NodeKeys(node: node)),
+          health: entries.map { NodeHealth(node, entries: $0) },
           address: network?.site(of: node)?.address,
-          podRange: settings.runtime == .containers ? plan.podRanges(ofNode: index).commaList : nil,
-          port: port(entries ?? [], NodeKeys(node: node)),
-          pods: pods(entries ?? [], NodeKeys(node: node)),
+          podRange: usesContainers ? plan.podRanges(ofNode: index).commaList : nil,
+          port: port(entries ?? [], keys), pods: pods(entries ?? [], keys),
           supervisors: try processes.podSupervisors(of: node)))
     }
-    let elections = await elections(client, on: plan.membership?.host)
-    for component in plan.components {
+    for (component, liveness) in zip(plan.components, try await liveness) {
       let process = try processes.process(component.name)
       view.components.append(
         Component(
-          name: component.name, process: process,
-          leads: process.flatMap { elections?.leads(component, $0) },
-          stands: process.flatMap { elections?.stands(component, $0) } ?? false))
+          plan: component, process: process, liveness: liveness,
+          leads: process.flatMap { stored.elections?.leads(component, $0) },
+          stands: process.flatMap { stored.elections?.stands(component, $0) } ?? false))
     }
-    view.keeper = try await HostAgentStatus(plan, processes: processes, store: HostStore(client))
-    await client.close()
-    for server in plan.apiServers {
-      let servers = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
-      let state = await view.check(server, with: servers, log: folder.log(of: server.name))
-      view.apiServers.append(
-        APIServer(plan: server, process: try processes.process(server.name), state: state))
-    }
-    if let network {
-      view.network = try await NetworkStatus(
-        network, overlay: plan.network.overlay, reports: reports, processes: processes, loop: loop)
+    view.keeper = try HostAgentStatus(plan, processes: processes, records: stored.records)
+    let readiness = try await daemons
+    view.network = try network.map {
+      try NetworkStatus(
+        $0, overlay: plan.network.overlay, readiness: readiness, reports: reports,
+        processes: processes)
     }
     view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
       ($0.name, try processes.process($0.name))
@@ -140,60 +134,28 @@ struct ClusterStatus {
     return view
   }
 
-  private mutating func check(_ server: ClusterAPIServer, with probe: ReadinessProbe, log: String)
-    async -> Readiness
-  {
-    let state = await probe.state(of: server)
-    guard state == .ready else { return state }
+  private static func read(
+    _ server: ClusterAPIServer, _ access: StoreAccess, _ processes: ClusterProcesses
+  ) async throws -> APIServer {
+    let process = try processes.process(server.name)
     do {
-      let count = try await probe.unreadableKeyCount(of: server)
-      if count > 0 {
-        unreadableKeys =
-          "\nUnreadable keys in the store: \(count). "
-          + "They are listed in \(log).\n  -> restore or delete them: keelson help apiserver\n"
-      }
-      return state
+      let probe = try ReadinessProbe(plan: access.plan, folder: access.folder, loop: access.loop)
+      // An API server stays ready without the store, because it still serves from its cache.
+      async let store = probe.state(of: server, check: "/etcd")
+      var state = await probe.state(of: server)
+      if await store != .ready, state == .ready { state = .notReady("store not reachable") }
+      let count = state == .ready ? try await probe.unreadableKeyCount(of: server) : 0
+      return APIServer(plan: server, process: process, state: state, unreadableKeys: count)
     } catch {
-      return .unreachable("\(error)")
+      return APIServer(plan: server, process: process, state: .unreachable("\(error)"))
     }
-  }
-
-  private mutating func readAlarms(_ client: StoreClient) async {
-    var statuses: [StatusResponse] = []
-    for case .success(let status) in members.map(\.status) { statuses.append(status) }
-    if members.isEmpty { await alarms.add(from: client) } else { alarms.add(from: statuses) }
-  }
-
-  var isHealthy: Bool {
-    let areMembersHealthy = members.allSatisfy { member in
-      switch member.status {
-      case .success(let status): status.leader != 0
-      case .failure: false
-      }
-    }
-    return supervisor != nil && areMembersHealthy && alarms.isEmpty && unreadableKeys == nil
-      && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
-      && components.allSatisfy { $0.process != nil && $0.stands }
-      && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
-      && keeper?.isHealthy != false && addOns.allSatisfy { $0.process != nil }
   }
 
   /// More reconcilers are counted: their names would break the table.
   private static let namedMax = 3
 
-  /// The member that leads; nil where none answers so.
-  var leader: Member? {
-    members.first { member in
-      switch member.status {
-      case .success(let status): status.leader == status.header?.memberID
-      case .failure: false
-      }
-    }
-  }
-
-  private static func elections(_ client: StoreClient, on host: Host?) async -> Elections? {
-    try? await Elections.read(client, on: host)
-  }
+  /// The member that reports being the leader.
+  var leader: Member? { members.first { $0.probe.health.isLeader } }
 
   // MARK: - Nodes
 
@@ -203,20 +165,7 @@ struct ClusterStatus {
     return report["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
   }
 
-  private static func notReady(_ entries: [KeyValue], _ keys: NodeKeys) -> String? {
-    let conditions = object(entries.first { $0.key == keys.actualNode })["status"]?["conditions"]
-    let unready = conditions?.array?.first { $0["type"] == "Ready" && $0["status"] == "False" }
-    return unready?["message"]?.string
-  }
-
   // MARK: - Pods
-
-  private static func entries(of node: String, _ client: StoreClient) async -> [KeyValue]? {
-    let prefix = NodeKeys(node: node).prefix
-    // Behind `/nodes/n1/` comes `/nodes/n10`: the slash's successor ends the range.
-    let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
-    return try? await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs
-  }
 
   static func pods(_ entries: [KeyValue], _ keys: NodeKeys) -> [Pod] {
     var names: [String: (desired: KeyValue?, actual: KeyValue?)] = [:]
@@ -252,19 +201,20 @@ struct ClusterStatus {
 
   // MARK: - Text
 
-  var text: String {
+  /// The table of processes, followed by the store's active alarms.
+  var text: String { table + StoreAlarms.text(members.map(\.probe.health)) }
+
+  var table: String {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]
     rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : "running"))
     if let keeper { rows.append(keeper.row) }
     for member in members {
-      let state: String =
-        switch member.status {
-        case .failure(let error): "not serving: \(error); see logs/\(member.plan.name).log"
-        case .success(let status):
-          (status.leader == status.header?.memberID ? "leader" : "follower")
-            + ", \(member.plan.clientURL), revision \(status.header?.revision ?? 0)"
-        }
-      rows.append(Self.row("member \(member.plan.name)", member.process, state))
+      let health = member.probe.health
+      let role = !health.servesReads ? "no quorum" : health.isLeader ? "leader" : "follower"
+      let state =
+        health.failure.map { "not serving: \($0); see logs/\(health.name).log" }
+        ?? "\(health.isVoter ? role : "learner"), \(health.url), revision \(health.revision)"
+      rows.append(Self.row("member \(health.name)", member.process, state))
     }
     for server in apiServers {
       rows.append(
@@ -279,15 +229,15 @@ struct ClusterStatus {
           "leader for \(names.joined(separator: ", "))"
         case let names?: "leader for \(names.count) reconcilers"
         }
-      rows.append(Self.row(component.name, component.process, state))
+      rows.append(Self.row(component.plan.name, component.process, state))
     }
     for node in nodes {
       let running = node.pods.count { $0.phase == "Running" }
       let desired = node.pods.count { $0.isDesired }
       let pods = "\(running) of \(desired) pods running"
       let state: String =
-        switch node.hasHeartbeat {
-        case true?: "heartbeat, \(node.notReady.map { "not ready: \($0), " } ?? "")\(pods)"
+        switch node.health?.hasHeartbeat {
+        case true?: "heartbeat, \(node.health?.notReady.map { "not ready: \($0), " } ?? "")\(pods)"
         case false?: "no heartbeat, \(pods)"
         case nil: "store not reachable"
         }
@@ -302,8 +252,7 @@ struct ClusterStatus {
       }
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "running") }
-    let footer = (network?.footer ?? "") + alarms.text + (unreadableKeys ?? "")
-    return TextTable.indented.text(rows + (network?.rows ?? [])) + footer
+    return TextTable.indented.text(rows + (network?.rows ?? [])) + (network?.footer ?? "")
   }
 
   static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {

@@ -45,7 +45,7 @@ struct ReadinessProbe: Sendable {
 
   /// `check` is the path of a single check, such as `/etcd`.
   func state(of server: ClusterAPIServer, check: String = "") async -> Readiness {
-    await state(at: server.url, check: check)
+    await state(at: server.url, path: "/readyz" + check)
   }
 
   /// The number of keys under `/registry/` that the server cannot decode.
@@ -68,10 +68,14 @@ struct ReadinessProbe: Sendable {
     return await state(at: "http://\(daemon.health)")
   }
 
-  private func state(at origin: String, check: String = "") async -> Readiness {
+  /// Whether a controller manager or scheduler responds at all.
+  func liveness(of component: ClusterComponent) async -> Readiness {
+    await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
+  }
+
+  private func state(at origin: String, path: String = "/readyz") async -> Readiness {
     do {
-      let response = try await http.send(
-        "GET", URL(origin + "/readyz" + check), timeout: Self.timeout)
+      let response = try await http.send("GET", URL(origin + path), timeout: Self.timeout)
       return response.status == .ok ? .ready : .notReady(response.body.text)
     } catch {
       return .unreachable("\(error)")

@@ -240,6 +240,7 @@ final class Supervise {
         for (name, process) in processes {
           guard case .running(let child) = process.state, child.pid == pid else { continue }
           logger.warn("process exited", ["process": name, "status": exit.shellCode])
+          CrashCount(of: name, in: folder).record(exit)
           ended(name)
         }
       }

@@ -75,27 +75,6 @@ extension Command {
     }
   }
 
-  public static let status = Command(
-    "status", summary: "Show the status of the cluster's components on this host."
-  ) {
-    .ofCluster("keelson status")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      func read() async throws -> ClusterStatus {
-        try await ClusterStatus.read(plan, folder: folder, loop: loop)
-      }
-      let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
-      let view =
-        plan.membership == nil
-        ? try await read() : try await replacement.betweenReplacements(patience: .seconds(5), read)
-      say(view.text, terminator: "")
-      if view.supervisor == nil, plan.isStoreOnly {
-        say("\nTo start the store, run: keelson store up")
-      }
-      return view.isHealthy ? 0 : 1
-    }
-  }
-
   public static let down = Command(
     "down", aliases: ["stop"], summary: "Stop the cluster; keep its data unless --purge is given."
   ) {

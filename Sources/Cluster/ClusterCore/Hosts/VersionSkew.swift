@@ -23,6 +23,12 @@ public enum VersionSkew {
       : facts + ": upgrade the control plane first, one minor version at a time"
   }
 
+  /// Compares two versions by all their numbers, including the patch number.
+  static func isOlder(_ version: String, _ other: String) -> Bool {
+    func numbers(_ text: String) -> [Int] { text.split(byte: ".").map { Int($0) ?? 0 } }
+    return numbers(version).lexicographicallyPrecedes(numbers(other))
+  }
+
   private static func release(_ text: String) -> (major: Int, minor: Int)? {
     let numbers = text.split(byte: ".").prefix(2).compactMap { UInt16($0) }
     return numbers.count == 2 ? (Int(numbers[0]), Int(numbers[1])) : nil

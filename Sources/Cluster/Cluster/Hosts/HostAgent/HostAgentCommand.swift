@@ -31,6 +31,8 @@ extension Command {
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
       port = try BootstrapPort(
         BootstrapServer(folder: folder, loop: loop, logger: logger), plan: plan, loop: loop)
+    } else {
+      port = HealthEndpoint(directory: folder, loop: loop).listen(plan, logger: logger)
     }
     let keeper = HostAgent(
       folder: folder, loop: loop, logger: logger,

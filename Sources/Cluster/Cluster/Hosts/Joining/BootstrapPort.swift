@@ -22,10 +22,9 @@ final class BootstrapPort: HTTPServerDelegate {
     self.registrar = registrar
     self.loop = loop
     let folder = registrar.folder
+    let leaf = HealthEndpoint.certificate(of: try plan.requireMembership().host).name
     var settings = TLSSettings.server(
-      TLSCredentials(
-        certificateFile: folder.certificate(Leaf.registrarFile),
-        privateKeyFile: folder.key(Leaf.registrarFile)),
+      TLSCredentials(certificateFile: folder.certificate(leaf), privateKeyFile: folder.key(leaf)),
       trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true

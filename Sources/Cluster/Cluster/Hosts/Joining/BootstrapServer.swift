@@ -35,12 +35,18 @@ struct BootstrapServer: Sendable {
   let folder: ClusterDirectory
   let loop: EventLoop
   let logger: Logger
+  /// If false, the server only reports this host's health.
+  var acceptsJoins = true
 
   private struct Refusal: Error {
     let message: String
   }
 
   func answer(_ request: HTTPRequest) async -> (StatusCode, JSONValue) {
+    if request.path == HealthEndpoint.path {
+      return await HealthEndpoint(directory: folder, loop: loop).respond(to: request)
+    }
+    guard acceptsJoins else { return (.notFound, ["error": "this is not a control plane host"]) }
     guard request.method == "POST", request.path.hasPrefix("/v1/"),
       let call = BootstrapCall(rawValue: request.path.dropFirst(4).text),
       let body = try? JSONValue(parsing: request.body)

@@ -1,48 +1,34 @@
 import Base
-import EventLoop
 import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// The proxies and name servers of a cluster, as seen now.
+/// The state of the proxies and DNS servers on this host.
 struct NetworkStatus {
   private let summary: String
-  private var daemons: [Daemon] = []
+  private(set) var daemons: [Daemon] = []
 
-  private struct Daemon {
+  struct Daemon {
     let name: String
+    let isProxy: Bool
     let process: ProcessStatus?
     let readiness: Readiness
-    /// Only a proxy has one, and only while the store can be asked.
+    /// Only a proxy has a report, and only if the store could be read.
     let report: ProxyReport?
   }
 
-  /// `reports` holds those of the proxies by their nodes.
+  /// `readiness` is in the order of `network.daemons`. `reports` is keyed by node name.
   init(
-    _ network: ClusterNetwork, overlay: OverlayMode, reports: [String: ProxyReport],
-    processes: ClusterProcesses, loop: EventLoop
-  ) async throws {
+    _ network: ClusterNetwork, overlay: OverlayMode, readiness: [Readiness],
+    reports: [String: ProxyReport], processes: ClusterProcesses
+  ) throws {
     summary = "\(network.summary), overlay \(overlay.rawValue)"
-    let probe = ReadinessProbe(loop: loop)
-    for site in network.sites {
-      for (daemon, report) in [(site.proxy, reports[site.nodes[0]]), (site.nameServer, nil)] {
-        daemons.append(
-          Daemon(
-            name: daemon.name, process: try processes.process(daemon.name),
-            readiness: try await probe.state(of: daemon, in: network, processes), report: report))
-      }
-    }
-  }
-
-  var isHealthy: Bool { daemons.allSatisfy { $0.readiness == .ready && $0.report?.failure == nil } }
-
-  /// The proxies and DNS servers that are not ready, or that report a failure or a missing route.
-  var problems: [(process: String, state: String)] {
-    daemons.flatMap { daemon in
-      let states = [
-        daemon.readiness == .ready ? nil : daemon.readiness.text, daemon.report?.failure,
-      ]
-      return (states.compactMap(\.self) + (daemon.report?.problems ?? [])).map { (daemon.name, $0) }
+    for (daemon, readiness) in zip(network.daemons, readiness) {
+      let site = network.sites.first { $0.proxy.name == daemon.name }
+      daemons.append(
+        Daemon(
+          name: daemon.name, isProxy: site != nil, process: try processes.process(daemon.name),
+          readiness: readiness, report: site.flatMap { reports[$0.nodes[0]] }))
     }
   }
 

@@ -1,0 +1,151 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EtcdAPI
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import NodeAgentCore
+import StoreClient
+import Transport
+
+/// Collects a `ClusterSnapshot`. It queries all hosts and members directly and concurrently, so it
+/// finishes within a few seconds even if they are down or the store has no quorum.
+struct ClusterObserver: Sendable {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+
+  /// The store's keys about the whole cluster.
+  private struct Stored: Sendable {
+    var hosts: [Host]?
+    var nodes: [String: NodeHealth] = [:]
+    var backups: [BackupRecord]?
+  }
+
+  func health() async throws -> ClusterHealth { try await observe(localOnly: false).health }
+
+  func observe(localOnly: Bool) async throws -> (status: ClusterStatus, health: ClusterHealth) {
+    // The local copy of the host list needs no quorum.
+    let known = localOnly ? [] : try plan.otherHosts(in: directory)
+    async let first = query(known)
+    async let reading = localOnly ? Stored() : readStore()
+    async let apiAddress = localOnly ? nil : probeAPIAddress()
+    let (status, report) = try await HostHealth.observe(plan, directory: directory, loop: loop)
+    let stored = try await reading
+    let hosts = stored.hosts ?? known
+    let added = hosts.filter { host in !known.contains { Self.isSame($0, host) } }
+    let results = try await query(added) + first
+
+    let local = ObservedHost(
+      name: plan.hostName, address: "\(plan.membership?.host.address ?? .loopback)",
+      roles: plan.roles, response: .report(report))
+    var snapshot = ClusterSnapshot(hosts: [local])
+    var probes = status.members.map(\.probe)
+    for host in hosts {
+      guard let result = results.first(where: { Self.isSame($0.host, host) }) else { continue }
+      var observed = result.observed
+      observed.isJoining = host.roles.isServer && !host.isServing && stored.hosts != nil
+      observed.nodes = stored.nodes[host.name].map { [$0] } ?? []
+      snapshot.hosts.append(observed)
+      if var member = result.member {
+        if member.health.failure != nil { member.health.isVoter = host.isServing }
+        probes.append(member)
+      }
+    }
+    snapshot.members = localOnly ? probes.map(\.health) : try await members(probes)
+    snapshot.omitsOtherHosts = localOnly && plan.membership != nil
+    (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
+    if plan.isStoreOnly { snapshot.startCommand = "keelson store up" }
+    return (status, ClusterHealth(snapshot))
+  }
+
+  private static func isSame(_ one: Host, _ other: Host) -> Bool {
+    (one.name, one.address, one.roles) == (other.name, other.address, other.roles)
+  }
+
+  private func query(_ hosts: [Host]) async throws -> [(
+    host: Host, observed: ObservedHost, member: MemberProbe?
+  )] {
+    try await hosts.concurrentMap { host in
+      async let observed = HealthEndpoint(directory: directory, loop: loop).observe(
+        host, plan: plan)
+      guard host.roles.contains(.store) else { return (host, await observed, nil) }
+      let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasOneAuthority)
+      let url =
+        plan.roles.isServer ? member.clientURL(at: host.address) : member.nodeURL(at: host.address)
+      let probe = await MemberProbe(member, host: host.name, url: url, access)
+      return (host, await observed, probe)
+    }
+  }
+
+  /// Compares the members with the Raft membership, which alone determines the quorum.
+  private func members(_ probes: [MemberProbe]) async throws -> [MemberHealth] {
+    let source = probes.first { $0.health.servesReads } ?? probes.first { $0.memberList != nil }
+    guard let list = source?.memberList else { return probes.map(\.health) }
+    func matches(_ entry: Member, _ member: MemberHealth) -> Bool {
+      entry.name == member.name || String(entry.id, radix: 16) == member.id
+    }
+    let planned = probes.map { probe in
+      var member = probe.health
+      member.isVoter = list.contains { matches($0, member) && !$0.isLearner }
+      return member
+    }
+    // These voters were added with `keelson store member add`.
+    let others = list.filter { entry in
+      !entry.isLearner && !planned.contains { matches(entry, $0) }
+    }
+    return try await planned
+      + others.concurrentMap { entry in
+        let name = entry.name.isEmpty ? String(entry.id, radix: 16) : entry.name
+        var member = MemberHealth(name: name, host: "", url: entry.clientURLs.first ?? "")
+        guard member.url.isEmpty else { return await MemberProbe(member, access).health }
+        member.failure = "it was added, but has never started"
+        return member
+      }
+  }
+
+  private func readStore() async throws -> Stored {
+    guard let (client, records) = try await access.firstServingMember() else { return Stored() }
+    return try await HostStore(client).closing {
+      var stored = Stored()
+      let prefix = Bytes(BackupRecord.keyPrefix)
+      stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
+        BackupRecord(try? JSONValue(parsing: $0.value))
+      }
+      guard plan.membership != nil else { return stored }
+      let hosts = try records.allHosts(historyIn: directory).hosts.filter {
+        $0.name != plan.hostName
+      }
+      stored.hosts = hosts
+      // A worker node may read only its own keys.
+      let names = hosts.filter { plan.roles.isServer && $0.roles.contains(.node) }.map(\.name)
+      let nodes = try await names.concurrentMap { try? await Self.readNode($0, client) }
+      for case let node? in nodes { stored.nodes[node.name] = node }
+      return stored
+    }
+  }
+
+  private static func readNode(_ name: String, _ client: StoreClient) async throws -> NodeHealth {
+    let keys = NodeKeys(node: name)
+    let entries = [try await client.get(keys.heartbeat), try await client.get(keys.actualNode)]
+    return NodeHealth(name, entries: entries.compactMap(\.self))
+  }
+
+  /// Any HTTP response counts, because each host checks the readiness of its own API server.
+  private func probeAPIAddress() async -> ClusterSnapshot.APIAddress? {
+    guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
+    var tls = TLSSettings.client(
+      trustedFile: plan.trusted(.api, in: directory), protocols: ["http/1.1"])
+    tls.ignoresDates = true
+    let response = try? await HTTPClient(
+      loop: loop, settings: ChannelSettings(tls: TLSContext(tls))
+    )
+    .send("GET", URL("https://\(address):\(Membership.apiPort)/livez"), timeout: .seconds(3))
+    return ClusterSnapshot.APIAddress(address: "\(address)", responds: response != nil)
+  }
+}

@@ -1,0 +1,115 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import Transport
+
+/// The host agent's endpoint that reports the host's health to the cluster's other hosts.
+///
+/// Reports are made on demand and never stored, so they need no quorum and cause no writes.
+struct HealthEndpoint: Sendable {
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  static let path = Bytes("/v1/health")
+  /// A report can wait for a planned restart, and then for the timeout of a hung process.
+  private static let timeout = Duration.seconds(5)
+
+  /// Returns the serving certificate of a host. Other hosts than control plane hosts use one that
+  /// they already have, because joining hosts send their token to the holder of `registrarFile`.
+  static func certificate(of host: Host) -> (name: String, domain: TrustDomain) {
+    if host.roles.contains(.controlPlane) { return (Leaf.registrarFile, .storeNodes) }
+    if host.roles.contains(.node) { return ("agents/\(host.name)", .agents) }
+    return ("members/\(ClusterPlan.Member(of: host).name)-server", .storeClients)
+  }
+
+  // MARK: - The server
+
+  /// Opens the port on a host without the control plane role. Such a host also works without it.
+  func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapPort? {
+    do {
+      let server = BootstrapServer(
+        folder: directory, loop: loop, logger: logger, acceptsJoins: false)
+      return try BootstrapPort(server, plan: plan, loop: loop)
+    } catch {
+      logger.warn(
+        "failed to open the health port; other hosts cannot check this host",
+        ["port": Membership.keeperPort, "error": "\(error)"])
+      return nil
+    }
+  }
+
+  func respond(to request: HTTPRequest) async -> (StatusCode, JSONValue) {
+    do {
+      let plan = try ClusterPlan.existing(in: directory)
+      guard try isMember(request.peer.identity, plan) else {
+        return (.forbidden, ["error": "this request requires the certificate of a current host"])
+      }
+      var health = try await HostHealth.observe(plan, directory: directory, loop: loop).health
+      health.time = Machine.wallTime()
+      return (.ok, health.json)
+    } catch {
+      return (
+        .serviceUnavailable, ["error": .string((error as? CommandError)?.message ?? "\(error)")]
+      )
+    }
+  }
+
+  /// A known host needs no valid dates, because either clock may be wrong. An unknown host may have
+  /// joined while this one was cut off from the store.
+  private func isMember(_ peer: CertificateIdentity?, _ plan: ClusterPlan) throws -> Bool {
+    guard let peer, let uid = peer.organizations.compactMap({ $0.removingPrefix("host:") }).first,
+      try !HostHistory(in: directory, adding: ClusterRecords()).removed.contains(String(uid))
+    else { return false }
+    let isKnown = try plan.otherHosts(in: directory).contains { $0.uid == uid }
+    return isKnown || peer.notAfter.map { Machine.wallTime() < $0 } == true
+  }
+
+  // MARK: - The client
+
+  /// Requests the report of another host.
+  func observe(_ host: Host, plan: ClusterPlan) async -> ObservedHost {
+    let sent = Machine.wallTime()
+    var observed = ObservedHost(
+      name: host.name, address: "\(host.address)", roles: host.roles,
+      response: await request(host, plan: plan))
+    // Reports have a precision of one second.
+    observed.measureClock(
+      sent: WallTime(milliseconds: sent.milliseconds - 1000), received: Machine.wallTime())
+    return observed
+  }
+
+  private func request(_ host: Host, plan: ClusterPlan) async -> ObservedHost.Response {
+    let own = TLSCredentials(
+      certificateFile: directory.certificate(Leaf.hostFile),
+      privateKeyFile: directory.key(Leaf.hostFile))
+    let trusted = plan.trusted(Self.certificate(of: host).domain, in: directory)
+    var tls = TLSSettings.client(own, trustedFile: trusted, protocols: ["http/1.1"])
+    // A wrong clock and an expired certificate are among the faults to report.
+    tls.ignoresDates = true
+    do {
+      var settings = ChannelSettings(tls: try TLSContext(tls))
+      (settings.connectTimeout, settings.handshakeTimeout) = (ClusterStatus.timeout, .seconds(3))
+      let url = try URL("https://\(host.address):\(Membership.keeperPort)\(Self.path.text)")
+      let response = try await HTTPClient(loop: loop, settings: settings).send(
+        "GET", url, timeout: Self.timeout)
+      if response.status == .notFound { return .unsupported }
+      let body = try? JSONValue(parsing: response.body)
+      return body.flatMap(HostHealth.init).map { .report($0) }
+        ?? .failed(
+          body?["error"]?.string ?? "invalid response with status \(response.status.rawValue)")
+    } catch HTTPClientError.unreachable(.closed(_, .connectTimedOut)) {
+      return .unreachable("connection timed out")
+    } catch HTTPClientError.unreachable(.closed(_, .connection(let errno))),
+      HTTPClientError.unreachable(.channel(.system(let errno)))
+    {
+      return errno == .connectionRefused ? .refused : .unreachable(errno.description.lowercased())
+    } catch {
+      return .failed("\(error)")
+    }
+  }
+}

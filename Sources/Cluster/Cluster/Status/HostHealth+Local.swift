@@ -1,0 +1,153 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import Linux
+import Netlink
+import NetworkModel
+
+extension ClusterPlan {
+  /// The name of this host in health reports and backup records.
+  var hostName: String { membership?.host.name ?? BackupRecord.singleHost }
+}
+
+/// Observes the health of the local host.
+extension HostHealth {
+  /// A process is crash looping after this many recent crashes, until it has run this long.
+  private static let crashLoop: (restarts: Int64, seconds: Int64) = (5, 10)
+
+  /// Waits briefly for a planned restart of a process to finish, because it is not a fault.
+  static func observe(
+    _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
+  ) async throws -> (status: ClusterStatus, health: HostHealth) {
+    func read() async throws -> ClusterStatus {
+      try await ClusterStatus.read(plan, folder: directory, loop: loop)
+    }
+    let replacement = ProcessReplacement(plan: plan, folder: directory, loop: loop)
+    // The lock file cannot be created on a full disk.
+    let status =
+      plan.membership == nil || !Files.exists(directory.replacementLock)
+      ? try await read() : try await replacement.betweenReplacements(patience: .seconds(2), read)
+    return (status, try HostHealth(status, plan: plan, directory: directory))
+  }
+
+  private init(_ status: ClusterStatus, plan: ClusterPlan, directory: ClusterDirectory) throws {
+    self.init(version: ProductVersion.text, time: Machine.wallTime(), directory: directory.path)
+    uptimeSeconds = status.supervisor.map(Self.age)
+    if let address = plan.membership?.host.address {
+      var kernel = try NetlinkSocket(.route)
+      hasAddress = try kernel.addresses(.v4).contains { $0.address == .v4(address) }
+    }
+    holdsAPIAddress = status.keeper?.holdsAPIAddress == true
+    reachesStore = status.reachesStore
+    registration = status.keeper?.registration ?? .registered
+    unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
+    members = status.members.map(\.probe.health)
+    components = Self.components(status, directory)
+    nodes = status.nodes.compactMap(\.health)
+    let paths = plan.members.map { directory.data(of: $0.name) } + plan.nodes.map(directory.node)
+    // Directories on the same device share one entry.
+    var devices: Set<UInt64> = []
+    for path in [directory.path] + paths.filter(Files.exists)
+    where devices.insert(UInt64(try Files.status(path).device)).inserted {
+      disks.append(try Disk(measuring: path))
+    }
+    certificates = Self.certificates(plan, directory)
+  }
+
+  /// The seconds since the process started. The kernel counts 100 ticks per second.
+  private static func age(of process: ProcessStatus) -> Int64 {
+    let text = (try? Files.read("/proc/uptime").text) ?? ""
+    let uptime = Int64(text.prefix(while: \.isNumber)) ?? 0
+    return max(0, uptime - Int64(clamping: process.startTicks / 100))
+  }
+
+  private static func components(_ status: ClusterStatus, _ directory: ClusterDirectory)
+    -> [Component]
+  {
+    func component(
+      _ name: String, _ kind: Component.Kind, _ process: ProcessStatus?, _ probe: Readiness = .ready
+    ) -> Component {
+      let restarts = CrashCount(of: name, in: directory).value
+      let isNew = process.map { age(of: $0) < crashLoop.seconds } ?? true
+      if status.supervisor != nil, restarts >= crashLoop.restarts, isNew {
+        return Component(
+          name: name, kind: kind, state: .crashLooping, detail: "\(restarts) restarts")
+      }
+      guard process != nil else { return Component(name: name, kind: kind, state: .notRunning) }
+      switch probe {
+      case .ready: return Component(name: name, kind: kind)
+      case .notReady(let body):
+        let detail = body.split(byte: "\n").filter { !$0.hasPrefix("[+]") }.joined(separator: "; ")
+        return Component(name: name, kind: kind, state: .notReady, detail: detail)
+      case .unreachable(let reason):
+        return Component(name: name, kind: kind, state: .notResponding, detail: reason)
+      }
+    }
+    var all = status.members.map {
+      component(
+        $0.plan.name, .member, $0.process,
+        $0.probe.health.failure.map { .unreachable($0) } ?? .ready)
+    }
+    if let keeper = status.keeper {
+      all.append(component(Membership.keeper, .hostAgent, keeper.process))
+    }
+    all += status.apiServers.map { component($0.plan.name, .apiServer, $0.process, $0.state) }
+    all += status.components.map {
+      let election =
+        $0.leads == nil || $0.stands ? Readiness.ready : .notReady("not in leader election")
+      return component(
+        $0.plan.name, $0.plan.role == .scheduler ? .scheduler : .controllerManager, $0.process,
+        $0.liveness == .ready ? election : $0.liveness)
+    }
+    all += status.nodes.map { node in
+      let isUnknown = node.health == nil && status.reachesStore
+      return component(
+        node.name, .nodeAgent, node.process,
+        isUnknown ? .notReady("its keys in the store could not be read") : .ready)
+    }
+    all += (status.network?.daemons ?? []).map { daemon in
+      var result = component(
+        daemon.name, daemon.isProxy ? .proxy : .dns, daemon.process,
+        daemon.report?.failure.map { .notReady($0) } ?? daemon.readiness)
+      result.problems = daemon.report?.problems ?? []
+      return result
+    }
+    return all + status.addOns.map { component($0.name, .addOn, $0.process) }
+  }
+
+  /// Takes no lock, because a hung process may hold it.
+  private static func certificates(_ plan: ClusterPlan, _ directory: ClusterDirectory)
+    -> [Certificate]
+  {
+    let files = PKIDirectory(cluster: directory)
+    let authorities = plan.doors.map { domain in
+      let lifetimes = ((try? files.certificates(domain.authority)) ?? []).map(\.lifetime)
+      // The first CA signs. It may come close to its expiry if its successor already exists.
+      let signer = lifetimes.first.flatMap { $0.end <= Machine.wallTime() ? $0 : nil }
+      return Certificate(
+        name: domain.authority, isCA: true, lifetime: signer ?? lifetimes.max { $0.end < $1.end })
+    }
+    return authorities
+      + Leaf.all(of: plan, in: directory).map { leaf in
+        // During a renewal, the new key is in place before the new certificate.
+        let renewed = leaf.name + TLSCredentials.pendingSuffix
+        let certificate =
+          (try? files.leaf(leaf.name)) ?? (try? files.certificates(renewed).first)
+          ?? (try? files.leaf(leaf.name))
+        return Certificate(name: leaf.name, isCA: false, lifetime: certificate?.lifetime)
+      }
+  }
+}
+
+extension HostHealth.Disk {
+  /// Measures the file system of `path`. Without free inodes, no space is available.
+  init(measuring path: String) throws(Errno) {
+    let space = try Files.space(path)
+    let hasInodes = space.totalInodes == 0 || space.freeInodes > 0
+    self.init(
+      path: path, totalBytes: Int64(clamping: space.totalBytes),
+      availableBytes: hasInodes ? Int64(clamping: space.availableBytes) : 0)
+  }
+}

@@ -1,0 +1,61 @@
+import Base
+import ClusterCore
+import EtcdAPI
+import StoreClient
+
+/// The result of querying one store member directly. The query needs no quorum.
+struct MemberProbe: Sendable {
+  var health: MemberHealth
+  /// The Raft membership as the member knows it, or nil if it did not respond.
+  private(set) var memberList: [Member]?
+
+  init(_ member: ClusterPlan.Member, host: String, url: String, _ access: StoreAccess) async {
+    await self.init(MemberHealth(name: member.name, host: host, url: url), access)
+  }
+
+  init(_ member: MemberHealth, _ access: StoreAccess) async {
+    health = member
+    let client: StoreClient
+    do {
+      client = try access.client([member.url], timeout: ClusterStatus.timeout)
+    } catch {
+      health.failure = "\(error)"
+      return
+    }
+    async let servesReads = Self.servesReads(client)
+    async let list = try? client.memberList(linearizable: false).members
+    do throws(StoreError) {
+      health.update(from: try await client.status())
+    } catch .timedOut(let cause) {
+      health.failure = cause?.reason ?? "request timed out"
+    } catch {
+      health.failure = "\(error)"
+    }
+    (health.servesReads, memberList) = await (servesReads, list)
+    if health.failure != nil { health.servesReads = false }
+    await client.close()
+  }
+
+  /// A member that receives from the leader but cannot send to it has a normal status. Only a
+  /// linearizable read shows the fault.
+  private static func servesReads(_ client: StoreClient) async -> Bool {
+    do throws(StoreError) {
+      _ = try await client.get(ClusterRecords.prefix)
+      return true
+    } catch {
+      // A member checks alarms and permissions after it has confirmed the quorum.
+      guard case .status(let status) = error else { return false }
+      return ![EtcdStatus.noLeader.code, EtcdStatus.deadlineExceeded.code].contains(status.code)
+    }
+  }
+}
+
+extension MemberHealth {
+  mutating func update(from status: StatusResponse) {
+    id = String(status.header?.memberID ?? 0, radix: 16)
+    isLeader = status.leader != 0 && status.leader == status.header?.memberID
+    isVoter = !status.isLearner
+    revision = status.header?.revision ?? 0
+    (sizeBytes, quotaBytes, errors) = (status.dbSize, status.dbSizeQuota, status.errors)
+  }
+}

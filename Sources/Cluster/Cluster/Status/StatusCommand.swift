@@ -1,0 +1,32 @@
+import Base
+import ClusterCore
+public import CommandKit
+import JSON
+
+extension Command {
+  public static let status = Command(
+    "status", summary: "Check the health of the cluster, and show how to fix problems."
+  ) {
+    var flags = FlagSet.ofCluster("keelson status")
+    flags.declare("local", .boolean, help: "check only this host; skip other hosts and backups")
+    flags.declare(
+      "output", letter: "o", .text, default: "text", help: "output format: text, json or prometheus"
+    )
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
+      let format = values.text("output")
+      guard ["text", "json", "prometheus"].contains(format) else {
+        throw BadFlag("--output: expected text, json or prometheus")
+      }
+      let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
+        .observe(localOnly: values.boolean("local"))
+      switch format {
+      case "json": say(health.json.text(.indented))
+      case "prometheus": say(health.metrics, terminator: "")
+      default: say(status.table + "\n" + health.text, terminator: "")
+      }
+      return health.needsAction ? 1 : 0
+    }
+  }
+}

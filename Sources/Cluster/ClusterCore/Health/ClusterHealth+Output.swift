@@ -1,0 +1,174 @@
+import Base
+public import JSON
+
+/// The output formats of `keelson status`.
+extension ClusterHealth {
+  // MARK: - Text
+
+  /// The summary of the cluster, the table of hosts and the findings.
+  public var text: String {
+    var facts = [["Store:", storeText]]
+    if let largest = store.largest {
+      let alarms = store.alarmNames.isEmpty ? "none" : store.alarmNames.joined(separator: ", ")
+      facts += [["Size:", StoreHealth.usage(largest)], ["Alarms:", alarms]]
+    }
+    if let api = snapshot.apiAddress {
+      let holders =
+        apiAddressHolders.isEmpty ? "unknown" : apiAddressHolders.joined(separator: ", ")
+      facts.append(["Virtual IP:", "\(api.address), holder \(holders)"])
+    }
+    if !snapshot.omitsOtherHosts { facts.append(["Backup:", backupText]) }
+    let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
+    let parts = [
+      TextTable.indented.text(facts.map { $0.map(\.printable) }),
+      TextTable.indented.text([titles] + snapshot.hosts.map { row($0).map(\.printable) }),
+      findings.map(\.text).joined(), verdict + "\n",
+    ]
+    return parts.filter { !$0.isEmpty }.joined(separator: "\n")
+  }
+
+  private var verdict: String {
+    let count = findings.count { $0.severity != .info }
+    if count > 0 { return "\(Units.counted(count, "problem")) found." }
+    if findings.contains(where: { $0.id == .notChecked }) {
+      return "No problems found, but some hosts could not be checked."
+    }
+    return snapshot.omitsOtherHosts ? "No problems found on this host." : "No problems found."
+  }
+
+  private var storeText: String {
+    guard let hasQuorum = store.hasQuorum else { return "not reachable from this host" }
+    guard let tolerance = store.failureTolerance else { return "has quorum" }
+    let count = "\(store.healthyVoterCount) of \(store.voterCount) members healthy"
+    guard hasQuorum else { return "no quorum, no leader" }
+    return "\(count), leader \(store.leader?.name ?? "unknown"), tolerates "
+      + (tolerance == 0 ? "no failure" : Units.counted(tolerance, "failure"))
+  }
+
+  private var backupText: String {
+    guard let records = snapshot.backups else { return "unknown" }
+    let schedule = scheduledBackups.isEmpty && !records.isEmpty ? "; the schedule is off" : ""
+    guard let (host, success) = lastBackup else { return "none yet" + schedule }
+    return "\(Units.duration(seconds: age(of: success.time))) ago, \(success.location)"
+      + (isSingleHost ? "" : " (\(host))") + schedule
+  }
+
+  /// The ID of the host's first problem, `OK`, or `Unknown` if the host did not report.
+  private func status(of host: ObservedHost) -> String {
+    allFindings.first { $0.host == host.name && $0.severity != .info }?.id.rawValue
+      ?? (host.report == nil ? "Unknown" : "OK")
+  }
+
+  private func row(_ host: ObservedHost) -> [String] {
+    let start = [host.name, status(of: host), host.version ?? "?", nodeText(host)]
+    guard let report = host.report else { return start + ["?", "?", "?", "?"] }
+    func expiry(isCA: Bool) -> String {
+      let end = report.certificates.filter { $0.isCA == isCA }.compactMap { $0.lifetime?.end }.min()
+      return end.map {
+        Units.duration(seconds: ($0.milliseconds - report.time.milliseconds) / 1000)
+      }
+        ?? "-"
+    }
+    let offset = host.clockOffsetSeconds - medianClockOffset
+    return start + [
+      report.disks.map(\.availableBytes).min().map(Units.bytes) ?? "?",
+      (offset < 0 ? "-" : "+") + Units.duration(seconds: abs(offset)), expiry(isCA: false),
+      expiry(isCA: true),
+    ]
+  }
+
+  private func nodeText(_ host: ObservedHost) -> String {
+    guard !host.nodes.isEmpty else {
+      return host.roles.contains(.node) && host.report?.reachesStore != true ? "?" : "-"
+    }
+    let ready = host.nodes.count { $0.hasHeartbeat && $0.notReady == nil }
+    // A heartbeat outlasts its host by some seconds.
+    let isDown = [Finding.ID.hostUnreachable, .hostStopped].map(\.rawValue).contains(
+      status(of: host))
+    if ready > 0, isDown, host.report == nil { return "?" }
+    let state =
+      host.nodes.count > 1 ? "\(ready)/\(host.nodes.count) Ready" : ready > 0 ? "Ready" : "NotReady"
+    return ([state] + Set(host.nodes.flatMap(\.pressures)).sorted()).joined(separator: ",")
+  }
+
+  // MARK: - JSON
+
+  public var json: JSONValue {
+    let store: JSONValue = [
+      "hasQuorum": store.hasQuorum.map(JSONValue.bool) ?? .null,
+      "failureTolerance": .integer(store.failureTolerance.map { Int64($0) }),
+      "leader": .optional(store.leader?.name), "summary": .string(storeText),
+      "sizeBytes": .integer(store.largest?.sizeBytes),
+      "quotaBytes": .integer(store.largest?.quotaBytes),
+      "alarms": .array(store.alarmNames.map(JSONValue.string)),
+      "members": .array(store.members.map(\.json)),
+    ]
+    let backup: JSONValue = [
+      "summary": .string(backupText),
+      "ageSeconds": .integer(lastBackup.map { age(of: $0.success.time) }),
+      "records": snapshot.backups.map { .array($0.map(\.json)) } ?? .null,
+    ]
+    return [
+      "needsAction": .bool(needsAction), "findings": .array(findings.map(\.json)),
+      "consequences": .array(allFindings.filter { $0.cause != nil }.map(\.json)), "store": store,
+      "backup": backup, "hosts": .array(snapshot.hosts.map(json(of:))),
+    ]
+  }
+
+  private func json(of host: ObservedHost) -> JSONValue {
+    [
+      "name": .string(host.name), "address": .string(host.address),
+      "roles": .string("\(host.roles)"), "status": .string(status(of: host)),
+      "version": .optional(host.version), "nodes": .array(host.nodes.map(\.json)),
+      "clockOffsetSeconds": .integer(
+        host.report.map { _ in host.clockOffsetSeconds - medianClockOffset }),
+      "report": host.report?.json ?? .null,
+    ]
+  }
+
+  // MARK: - Prometheus
+
+  /// The findings in the Prometheus text format. Messages contain changing numbers, so they are not
+  /// labels.
+  public var metrics: String {
+    var seen: Set<String> = []
+    let series = allFindings.map { finding in
+      let labels = [
+        ("id", finding.id.rawValue), ("severity", finding.severity.rawValue),
+        ("host", finding.host), ("subject", finding.subject),
+        ("cause", finding.cause?.rawValue ?? ""),
+      ]
+      let pairs = labels.filter { !$1.isEmpty }.map { "\($0)=\"\(Self.escaped($1))\"" }
+      return "keelson_status_finding{\(pairs.joined(separator: ","))} 1\n"
+    }
+    return """
+      # HELP keelson_status_needs_action 1 if keelson status found a problem, otherwise 0.
+      # TYPE keelson_status_needs_action gauge
+      keelson_status_needs_action \(needsAction ? 1 : 0)
+      # HELP keelson_status_finding Always 1, for each finding of keelson status.
+      # TYPE keelson_status_finding gauge
+
+      """ + series.filter { seen.insert($0).inserted }.joined()
+  }
+
+  private static func escaped(_ value: String) -> String {
+    let bytes = value.utf8.flatMap { byte -> [UInt8] in
+      switch byte {
+      case UInt8(ascii: "\\"), UInt8(ascii: "\""): [UInt8(ascii: "\\"), byte]
+      case UInt8(ascii: "\n"): Array("\\n".utf8)
+      default: [byte]
+      }
+    }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+}
+
+extension Finding {
+  fileprivate var json: JSONValue {
+    [
+      "id": .string(id.rawValue), "severity": .string(severity.rawValue), "host": .string(host),
+      "subject": .string(subject), "message": .string(message), "fix": .string(fix),
+      "cause": .optional(cause?.rawValue),
+    ]
+  }
+}

@@ -1,0 +1,222 @@
+import Base
+
+/// The health checks: a pure function from a snapshot to findings, with root causes first.
+///
+/// `keelson status`, `doctor` and `hosts`, the dashboard and the built-in alerts all use it.
+public struct ClusterHealth: Sendable {
+  public let snapshot: ClusterSnapshot
+  public let store: StoreHealth
+  /// All findings in order, including consequences.
+  public private(set) var allFindings: [Finding] = []
+  /// The clock offset of the median host, which counts as the correct time.
+  let medianClockOffset: Int64
+
+  public init(_ snapshot: ClusterSnapshot) {
+    var snapshot = snapshot
+    for index in snapshot.hosts.indices where snapshot.hosts[index].nodes.isEmpty {
+      snapshot.hosts[index].nodes = snapshot.hosts[index].report?.nodes ?? []
+    }
+    self.snapshot = snapshot
+    // A member that only the local host cannot reach is described by the report of its own host.
+    let members = snapshot.members.map { member in
+      let reported = snapshot.hosts.first { $0.name == member.host }?.report?.members
+      guard member.failure != nil, member.host != snapshot.hosts.first?.name,
+        var own = reported?.first(where: { $0.name == member.name && $0.failure == nil })
+      else { return member }
+      own.isVoter = member.isVoter
+      return own
+    }
+    store = StoreHealth(
+      members: members, isComplete: !snapshot.omitsOtherHosts,
+      isReachable: snapshot.hosts.contains { $0.report?.reachesStore == true })
+    let offsets = snapshot.hosts.filter { $0.report != nil }.map(\.clockOffsetSeconds).sorted()
+    // With an even number of hosts, the candidate that is closer to the local clock wins.
+    let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
+    medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
+    let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
+    allFindings = Finding.ordered(
+      ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
+        + apiAddressFindings + backupFindings)
+  }
+
+  /// The findings without their consequences.
+  public var findings: [Finding] { allFindings.filter { $0.cause == nil } }
+
+  /// Whether an administrator must act.
+  public var needsAction: Bool { findings.contains { $0.severity != .info } }
+
+  var local: ObservedHost? { snapshot.hosts.first }
+  var isSingleHost: Bool { snapshot.hosts.count == 1 && !snapshot.omitsOtherHosts }
+
+  /// The correct time, as far as the hosts' clocks show it.
+  var now: WallTime {
+    WallTime(milliseconds: (local?.report?.time.milliseconds ?? 0) + medianClockOffset * 1000)
+  }
+
+  // MARK: - The store
+
+  private var memberFindings: [Finding] {
+    zip(snapshot.members, store.members).compactMap { direct, member in
+      let host = snapshot.hosts.first { $0.name == member.host }
+      guard host?.isJoining != true || member.isVoter else { return nil }
+      if let failure = member.failure {
+        let process = host?.report?.components.first { $0.name == member.name }
+        let state = process.flatMap { $0.state == .ready ? nil : $0.stateText }
+        return Finding(
+          .memberDown, host: member.host, subject: member.name,
+          "store member \(member.name) \(state ?? "does not respond: \(failure)")" + toleranceText,
+          fix: host.map { HostCheck(host: $0, cluster: self).restartFix(member.name) }
+            ?? "start the member, or remove it with 'keelson store member remove'")
+      }
+      if !member.servesReads, member.isVoter, store.hasQuorum != false {
+        return Finding(
+          .memberIsolated, host: member.host, subject: member.name,
+          "store member \(member.name) is running, but has no connection to a leader"
+            + toleranceText,
+          fix: "check that the other members are running, and that TCP port 2380 is open between "
+            + "\(member.host) and the other store hosts in both directions")
+      }
+      guard direct.failure != nil, let local, local.report?.reachesStore == true else { return nil }
+      return Finding(
+        .storeUnreachable, host: local.name, subject: member.name,
+        "\(local.name) cannot reach store member \(member.name), which is running",
+        fix: "check the network and the firewalls between \(local.name) and \(direct.url)")
+    }
+  }
+
+  /// The clause that follows the failure of a member.
+  var toleranceText: String {
+    store.hasQuorum == true && store.failureTolerance == 0
+      ? "; the store loses quorum if one more member fails" : ""
+  }
+
+  private var quorumFindings: [Finding] {
+    guard store.hasQuorum == false else { return [] }
+    // A stopped single-host cluster needs no further explanation.
+    if isSingleHost, local?.report?.uptimeSeconds == nil { return [] }
+    let responding = store.members.count { $0.isVoter && $0.failure == nil }
+    let required = store.voterCount / 2 + 1
+    let fix =
+      responding >= required
+      ? "open TCP port 2380 between the store hosts, and check the members' logs and disks"
+      : "start the failed members; if they are running, check this host's network\n"
+        + "if a majority is permanently lost, follow 'keelson help troubleshooting'"
+    return [
+      Finding(
+        .noQuorum, severity: .critical,
+        "the store has no quorum and no leader: \(responding) of \(store.voterCount) members "
+          + "respond, and \(required) must be connected; running pods keep running", fix: fix)
+    ]
+  }
+
+  // MARK: - Versions
+
+  private var versionFindings: [Finding] {
+    let known = snapshot.hosts.compactMap { host in host.version.map { (host: host, version: $0) } }
+    let versions = Set(known.map(\.version)).sorted(by: VersionSkew.isOlder)
+    guard versions.count > 1 else { return [] }
+    let controlPlane = Set(known.filter { $0.host.roles.contains(.controlPlane) }.map(\.version))
+      .sorted(by: VersionSkew.isOlder)
+    let unsupported = known.compactMap { host, version -> Finding? in
+      // Between two servers, the older one is the one to upgrade.
+      let others = controlPlane.filter { !host.roles.isServer || VersionSkew.isOlder(version, $0) }
+      let tooNew = host.roles.contains(.controlPlane) ? [] : controlPlane.prefix(1)
+      let other = (others + tooNew).last {
+        VersionSkew.objection(to: version, roles: host.roles, controlPlane: $0) != nil
+      }
+      guard let other else { return nil }
+      return Finding(
+        .versionSkew, host: host.name,
+        "\(host.name) has version \(version), which is not supported with control plane version "
+          + other,
+        fix: VersionSkew.isOlder(version, other)
+          ? "install a newer version on \(host.name), and run 'keelson upgrade' there"
+          : "upgrade the control plane hosts, or roll back \(host.name): 'keelson help upgrades'")
+    }
+    guard unsupported.isEmpty else { return unsupported }
+    return [
+      Finding(
+        .versionsDiffer, severity: .info,
+        "the hosts run the versions \(versions.joined(separator: ", "))",
+        fix: "to finish an upgrade, run 'keelson upgrade' on the remaining hosts")
+    ]
+  }
+
+  // MARK: - The API virtual IP
+
+  var apiAddressHolders: [String] {
+    snapshot.hosts.filter { $0.report?.holdsAPIAddress == true }.map(\.name)
+  }
+
+  private var apiAddressFindings: [Finding] {
+    guard let api = snapshot.apiAddress else { return [] }
+    let holders = apiAddressHolders.joined(separator: ", ")
+    if apiAddressHolders.count > 1 {
+      return [
+        Finding(
+          .apiAddressConflict, "the API virtual IP \(api.address) is on several hosts: \(holders)",
+          fix: "open UDP port 6444 between the control plane hosts")
+      ]
+    }
+    guard !api.responds else { return [] }
+    // A host that has lost its own address cannot tell whether this one works.
+    if local?.report?.hasAddress == false { return [] }
+    return [
+      Finding(
+        .apiAddressDown, severity: .critical,
+        "the API virtual IP \(api.address) does not respond; "
+          + (holders.isEmpty ? "no reachable host holds it" : "it is on \(holders)"),
+        fix: holders.isEmpty
+          ? "a control plane host takes the address when its host agent, its API server and the "
+            + "store work; fix these first"
+          : "check that the network delivers ARP and TCP port 6443 for this address, and that no "
+            + "other machine uses it")
+    ]
+  }
+
+  // MARK: - Backups
+
+  /// The records of the current hosts whose schedule is on.
+  var scheduledBackups: [BackupRecord] {
+    let names = Set(snapshot.hosts.map(\.name))
+    return (snapshot.backups ?? []).filter { $0.interval != nil && names.contains($0.host) }
+  }
+
+  var lastBackup: (host: String, success: BackupRecord.Success)? {
+    (snapshot.backups ?? []).compactMap { record in record.lastSuccess.map { (record.host, $0) } }
+      .max { $0.1.time < $1.1.time }
+  }
+
+  func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
+
+  private var backupFindings: [Finding] {
+    let fix = "fix the cause; the backup is retried automatically: 'keelson help backups'"
+    let failures = scheduledBackups.compactMap { record in
+      record.lastFailure.map {
+        Finding(
+          .backupFailed, host: record.host,
+          "the scheduled backup on \(record.host) failed \(Units.duration(seconds: age(of: $0.time)))"
+            + " ago: \($0.message)", fix: fix)
+      }
+    }
+    guard let interval = scheduledBackups.compactMap({ $0.interval?.components.seconds }).min(),
+      let since = scheduledBackups.map(\.since).min()
+    else { return failures }
+    let missing = age(of: max(lastBackup?.success.time ?? since, since))
+    // A host that has just started needs time to make up for a missed backup.
+    let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
+    }
+    .compactMap { $0.report?.uptimeSeconds }.max()
+    guard (missing - 60) / 2 > interval, uptime ?? .max > 600 else {
+      return failures
+    }
+    return failures + [
+      Finding(
+        .backupTooOld,
+        "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
+          + "every \(Units.duration(seconds: interval))",
+        fix: "check the logs on \(scheduledBackups.map(\.host).joined(separator: ", ")): "
+          + "'keelson help backups'")
+    ]
+  }
+}

@@ -1,0 +1,266 @@
+import Base
+
+/// The health checks of one host.
+struct HostCheck {
+  let host: ObservedHost
+  let cluster: ClusterHealth
+
+  /// Certificates tolerate a clock that is set back by one minute.
+  private static let clockSkewSecondsMax: UInt64 = 30
+
+  var findings: [Finding] {
+    var found = host.nodes.flatMap(findings(of:))
+    if host.isJoining {
+      found.append(
+        finding(
+          .hostJoining, severity: .info, "\(host.name) has not finished joining the cluster",
+          fix: "if 'keelson join' was interrupted, run 'keelson up' on \(host.name)"))
+    }
+    guard let report = host.report else { return [withoutReport] + found }
+    found += membership(report) + clock + report.disks.compactMap(finding(of:))
+    found += certificates(report) + report.components.flatMap { findings(of: $0, report) }
+    if report.unreadableKeys > 0 {
+      found.append(
+        finding(
+          .unreadableKeys,
+          "Unreadable keys in the store: \(report.unreadableKeys). The API server's log on "
+            + "\(host.name) lists them", fix: "restore or delete them: 'keelson help apiserver'"))
+    }
+    return found
+  }
+
+  private func finding(
+    _ id: Finding.ID, severity: Finding.Severity = .warning, subject: String = "",
+    _ message: String, fix: String
+  ) -> Finding {
+    Finding(id, severity: severity, host: host.name, subject: subject, message, fix: fix)
+  }
+
+  /// " on NAME", unless the cluster has only one host.
+  private var onHost: String { cluster.isSingleHost ? "" : " on \(host.name)" }
+  private var start: String { "run '\(cluster.snapshot.startCommand)'\(onHost)" }
+
+  func restartFix(_ process: String) -> String {
+    let log = (host.report.map { $0.directory + "/" } ?? "") + "logs/\(process).log"
+    return "fix the error in \(log)\(onHost), then run '\(cluster.snapshot.startCommand)'"
+      + (onHost.isEmpty ? "" : " there")
+  }
+
+  // MARK: - The host as a whole
+
+  /// Evaluates a host whose agent did not report, from its store member and its node's heartbeat.
+  private var withoutReport: Finding {
+    let member = cluster.store.members.first { $0.host == host.name }
+    let heartbeat = host.nodes.first?.hasHeartbeat
+    // A heartbeat outlasts its host by some seconds, so the member's state counts more.
+    let isAlive = member.map { $0.failure == nil } ?? heartbeat
+    let isControlPlane = host.roles.contains(.controlPlane)
+    let title = "\(host.name) (\(host.address))"
+    let tolerance = member?.isVoter == true ? cluster.toleranceText : ""
+    switch host.response {
+    case .report, .unsupported: return notChecked("it runs an older release", fix: "")
+    case .refused
+    where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
+      return finding(.hostStopped, "Keelson is not running on \(title)" + tolerance, fix: start)
+    case .refused:
+      // Older releases listen on this port only on control plane hosts.
+      let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
+      if isControlPlane || isCurrent == true { return hostAgentDown("is not running") }
+      return notChecked("it runs an older release, or its host agent is not running", fix: "")
+    case .failed(let reason): return hostAgentDown("does not respond: \(reason)")
+    case .unreachable(let reason) where isAlive == false || isAlive == nil && isControlPlane:
+      return finding(
+        .hostUnreachable, "host \(title) is unreachable: \(reason)" + tolerance,
+        fix: "start the host and check its network; if it is running, run 'keelson status' there\n"
+          + "if it is permanently lost, run 'keelson hosts remove \(host.name)'")
+    case .unreachable(let reason):
+      let fix = "check that the host is running, and that its TCP port 6444 is open to this host"
+      guard isControlPlane else { return notChecked(reason, fix: fix) }
+      return finding(
+        .hostAgentDown, subject: "keeper", "the host agent on \(title) is unreachable: \(reason)",
+        fix: fix)
+    }
+  }
+
+  private func hostAgentDown(_ state: String) -> Finding {
+    finding(
+      .hostAgentDown, subject: "keeper",
+      "the host agent\(onHost) \(state); the host's other components were not checked",
+      fix: restartFix("keeper"))
+  }
+
+  private func notChecked(_ reason: String, fix: String) -> Finding {
+    let node = host.roles.contains(.node) && host.nodes.isEmpty ? "node, " : ""
+    return finding(
+      .notChecked, severity: .info,
+      "could not check the \(node)components, disk, clock and certificates of \(host.name): "
+        + reason, fix: fix.isEmpty ? "run 'keelson status' on \(host.name)" : fix)
+  }
+
+  private func membership(_ report: HostHealth) -> [Finding] {
+    var found: [Finding] = []
+    if report.uptimeSeconds == nil {
+      found.append(
+        finding(
+          .hostStopped,
+          severity: cluster.isSingleHost && cluster.store.hasQuorum != true ? .critical : .warning,
+          "the cluster supervisor is not running\(onHost)", fix: start))
+    }
+    if !report.hasAddress {
+      found.append(
+        finding(
+          .addressChanged, "\(host.name) no longer has its address \(host.address)",
+          fix: "restore the address, or see 'keelson help hosts' to change the host's address"))
+    }
+    if report.registration == .removed {
+      found.append(
+        finding(
+          .hostRemoved, "\(host.name) was removed from the cluster",
+          fix: "run 'keelson reset'\(onHost), then join again"))
+    } else if report.registration == .missing {
+      found.append(
+        finding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: start))
+    }
+    if !report.reachesStore, !cluster.isSingleHost {
+      found.append(
+        finding(
+          .storeUnreachable, "\(host.name) cannot reach the store",
+          fix: "check that a majority of the members is running, and that \(host.name) can connect "
+            + "to TCP port \(host.roles.isServer ? 2379 : 2381) of the store hosts"))
+    }
+    return found
+  }
+
+  private var clock: [Finding] {
+    let offset = host.clockOffsetSeconds - cluster.medianClockOffset
+    guard offset.magnitude > Self.clockSkewSecondsMax else { return [] }
+    return [
+      finding(
+        .clockSkew,
+        "the clock of \(host.name) is \(Units.duration(seconds: abs(offset))) "
+          + "\(offset > 0 ? "ahead of" : "behind") the other hosts",
+        fix: "synchronize the clocks, for example with systemd-timesyncd or chrony")
+    ]
+  }
+
+  private func finding(of disk: HostHealth.Disk) -> Finding? {
+    guard disk.isAlmostFull else { return nil }
+    return finding(
+      disk.isFull ? .diskFull : .diskAlmostFull, subject: disk.path,
+      "the disk of \(disk.path)\(onHost) is \(disk.isFull ? "full" : "almost full"): "
+        + "\(Units.bytes(disk.availableBytes)) of \(Units.bytes(disk.totalBytes)) free",
+      fix: "free up disk space\(onHost); the components recover automatically")
+  }
+
+  // MARK: - Certificates
+
+  /// Returns one finding for each kind of problem, because certificates usually expire together.
+  private func certificates(_ report: HostHealth) -> [Finding] {
+    let now = report.time
+    let invalid = report.certificates.filter {
+      $0.lifetime.map { $0.end <= now || $0.isAhead(of: now) } ?? true
+    }
+    let overdue = report.certificates.filter { $0.lifetime?.isOverdue(at: now) == true }
+    return [(Finding.ID.certificateInvalid, invalid), (.certificateExpiring, overdue)].compactMap {
+      id, group in
+      guard id == .certificateInvalid || invalid.isEmpty,
+        let first = group.min(by: { $0.lifetime?.end ?? now < $1.lifetime?.end ?? now })
+      else { return nil }
+      let state: String =
+        switch first.lifetime {
+        case nil: "is missing or damaged"
+        case let life? where life.isAhead(of: now): "is not valid yet"
+        case let life? where life.end <= now: "expired at \(life.end.rfc3339)"
+        case let life?:
+          "expires in \(Units.duration(seconds: (life.end.milliseconds - now.milliseconds) / 1000))"
+            + " and was not renewed"
+        }
+      let more = group.count > 1 ? "; 'keelson certs' lists \(group.count - 1) more" : ""
+      return finding(
+        id, subject: first.name,
+        "the \(first.isCA ? "CA" : "certificate") \(first.name)\(onHost) \(state)\(more)",
+        fix: "check the clock, then run 'keelson certs renew'\(onHost)"
+          + (first.isCA ? "\nif the CA is not replaced, see 'keelson help pki'" : ""))
+    }
+  }
+
+  // MARK: - Components and nodes
+
+  private func findings(of component: HostHealth.Component, _ report: HostHealth) -> [Finding] {
+    var found = component.problems.map {
+      finding(
+        .networkProblem, subject: component.name, "\(component.name)\(onHost): \($0)",
+        fix: "see \(report.directory)/logs/\(component.name).log and 'keelson help networking'")
+    }
+    // `ClusterHealth` evaluates the members.
+    guard let (id, title) = component.kind.finding else { return found }
+    let isSilent = host.nodes.contains { $0.name == component.name && !$0.hasHeartbeat }
+    let state =
+      component.state != .ready
+      ? component.stateText
+      : id == .nodeAgentDown && isSilent ? "is running, but sends no heartbeats" : nil
+    if let state {
+      found.append(
+        finding(
+          id, subject: component.name, "\(title) \(component.name)\(onHost) \(state)",
+          fix: restartFix(component.name)))
+    }
+    return found
+  }
+
+  private func findings(of node: NodeHealth) -> [Finding] {
+    guard node.hasHeartbeat else {
+      return [
+        finding(
+          .nodeNotReady, subject: node.name, "node \(node.name) sends no heartbeats",
+          fix: restartFix(node.name))
+      ]
+    }
+    let notReady = node.notReady.map {
+      finding(
+        .nodeNotReady, subject: node.name, "node \(node.name) is not ready: \($0)",
+        fix: "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
+    }
+    return [notReady].compactMap(\.self)
+      + node.pressures.map { pressure in
+        let resource =
+          ["DiskPressure": "disk space or inodes", "MemoryPressure": "memory"][pressure]
+          ?? "process IDs"
+        return finding(
+          .nodePressure, subject: "\(node.name)/\(pressure)",
+          "node \(node.name) has the condition \(pressure), so it evicts pods and rejects new ones",
+          fix: "free up \(resource)\(onHost); by default, the condition clears 5 minutes later")
+      }
+  }
+}
+
+extension HostHealth.Component {
+  /// The state as the predicate of a sentence.
+  var stateText: String {
+    let text =
+      switch state {
+      case .ready: "is ready"
+      case .notReady: "is not ready"
+      case .notResponding: "does not respond"
+      case .notRunning: "is not running"
+      case .crashLooping: "is crash looping"
+      }
+    return detail.isEmpty ? text : "\(text): \(detail)"
+  }
+}
+
+extension HostHealth.Component.Kind {
+  fileprivate var finding: (id: Finding.ID, title: String)? {
+    switch self {
+    case .member: nil
+    case .hostAgent: (.hostAgentDown, "the host agent")
+    case .apiServer: (.apiServerDown, "the API server")
+    case .controllerManager: (.controllerManagerDown, "the controller manager")
+    case .scheduler: (.schedulerDown, "the scheduler")
+    case .nodeAgent: (.nodeAgentDown, "the node agent")
+    case .proxy: (.proxyDown, "the proxy")
+    case .dns: (.dnsDown, "the DNS server")
+    case .addOn: (.addOnDown, "the add-on process")
+    }
+  }
+}

@@ -1,0 +1,147 @@
+public import Base
+
+/// One host's observations of itself. The host agent serves them to the other hosts.
+public struct HostHealth: Hashable, Sendable {
+  public var version: String
+  /// The host's clock at the end of the observation.
+  public var time: WallTime
+  /// The cluster directory.
+  public var directory: String
+  /// The time since the cluster supervisor started, or nil if it is not running.
+  public var uptimeSeconds: Int64?
+  /// Whether an interface has the address that the host joined with.
+  public var hasAddress = true
+  public var holdsAPIAddress = false
+  /// Whether a linearizable read from the store succeeded.
+  public var reachesStore = true
+  public var registration = Registration.registered
+  /// The number of keys that the API server cannot decode.
+  public var unreadableKeys: Int64 = 0
+  public var members: [MemberHealth] = []
+  public var components: [Component] = []
+  public var nodes: [NodeHealth] = []
+  public var disks: [Disk] = []
+  public var certificates: [Certificate] = []
+
+  public init(version: String, time: WallTime, directory: String) {
+    self.version = version
+    self.time = time
+    self.directory = directory
+  }
+
+  /// The state of the host's record in the store.
+  public enum Registration: String, Sendable {
+    case registered, missing, removed
+  }
+
+  /// A supervised process.
+  public struct Component: Hashable, Sendable {
+    public let name: String
+    public let kind: Kind
+    public var state: State
+    /// The reason for a state other than `ready`.
+    public var detail: String
+    /// Faults that leave the rest of the component working, such as a missing route.
+    public var problems: [String] = []
+
+    public enum Kind: String, CaseIterable, Sendable {
+      case member, hostAgent, apiServer, controllerManager, scheduler, nodeAgent, proxy, dns, addOn
+    }
+
+    public enum State: String, Sendable {
+      case ready, notReady, notResponding, notRunning, crashLooping
+    }
+
+    public init(name: String, kind: Kind, state: State = .ready, detail: String = "") {
+      self.name = name
+      self.kind = kind
+      self.state = state
+      self.detail = detail
+    }
+  }
+
+  /// A file system that holds cluster data.
+  public struct Disk: Hashable, Sendable {
+    public let path: String
+    public let totalBytes: Int64
+    public let availableBytes: Int64
+
+    public init(path: String, totalBytes: Int64, availableBytes: Int64) {
+      self.path = path
+      self.totalBytes = totalBytes
+      self.availableBytes = availableBytes
+    }
+
+    /// Whether the store and the other components may be unable to write.
+    public var isFull: Bool { availableBytes < min(totalBytes / 100, 64 << 20) }
+    /// The limit is twice the default eviction threshold, so the warning precedes evictions.
+    public var isAlmostFull: Bool { availableBytes < min(totalBytes / 10, 1 << 30) }
+  }
+
+  /// A certificate that the host needs.
+  public struct Certificate: Hashable, Sendable {
+    public let name: String
+    public let isCA: Bool
+    /// Nil if the certificate is missing or damaged.
+    public let lifetime: Lifetime?
+
+    public init(name: String, isCA: Bool, lifetime: Lifetime?) {
+      self.name = name
+      self.isCA = isCA
+      self.lifetime = lifetime
+    }
+  }
+}
+
+/// The state of one store member, as the member itself reports it.
+public struct MemberHealth: Hashable, Sendable {
+  public let name: String
+  public let host: String
+  public let url: String
+  /// Why the status request failed, or nil if the member responded.
+  public var failure: String?
+  /// Whether a linearizable read succeeded, which proves that the member is part of a quorum.
+  public var servesReads = false
+  public var isVoter = true
+  public var isLeader = false
+  /// The member ID in hexadecimal.
+  public var id = ""
+  public var revision: Int64 = 0
+  public var sizeBytes: Int64 = 0
+  public var quotaBytes: Int64 = 0
+  /// The `errors` of the status response. An alarm has the form "memberID:7 alarm:NOSPACE ".
+  public var errors: [String] = []
+
+  public init(name: String, host: String, url: String) {
+    self.name = name
+    self.host = host
+    self.url = url
+  }
+
+  /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
+  var alarms: [(name: String, member: String)] {
+    errors.compactMap { error in
+      let words = error.split(byte: " ").map(String.init)
+      guard let alarm = words.last?.removingPrefix("alarm:") else { return nil }
+      let member = words.first?.removingPrefix("memberID:").flatMap { UInt64($0) } ?? 0
+      return (String(alarm), String(member, radix: 16))
+    }
+  }
+}
+
+/// The state of one node, as its agent last wrote it to the store.
+public struct NodeHealth: Hashable, Sendable {
+  public let name: String
+  public var hasHeartbeat: Bool
+  /// The agent's reason why the node is not ready.
+  public var notReady: String?
+  /// The pressure conditions that are true, such as `DiskPressure`.
+  public var pressures: [String] = []
+  /// The agent's Keelson version, or "" if it has not reported one.
+  public var version = ""
+
+  public init(name: String, hasHeartbeat: Bool) {
+    self.name = name
+    self.hasHeartbeat = hasHeartbeat
+  }
+}

@@ -1,0 +1,99 @@
+import Base
+
+/// The state of the store, derived from the states of its members.
+public struct StoreHealth: Sendable {
+  public let members: [MemberHealth]
+  /// Nil if the other members were not queried, and the local ones do not prove a quorum.
+  public let hasQuorum: Bool?
+  /// Whether `members` lists every member.
+  let isComplete: Bool
+
+  /// The store raises the NOSPACE alarm at the quota, and clears it below this percentage.
+  private static let alarmClearPercent: Int64 = 95
+  private static let warningPercent: Int64 = 80
+
+  public init(members: [MemberHealth], isComplete: Bool = true, isReachable: Bool = false) {
+    self.members = members
+    self.isComplete = isComplete
+    hasQuorum =
+      isReachable || members.contains(where: \.servesReads) ? true : isComplete ? false : nil
+  }
+
+  var voterCount: Int { members.count(where: \.isVoter) }
+  var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads } }
+  /// A leader that was cut off still claims leadership for a moment, but serves no reads.
+  var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
+  var largest: MemberHealth? {
+    members.filter { $0.failure == nil }.max { Self.percent($0) < Self.percent($1) }
+  }
+  var alarmNames: [String] { Set(members.flatMap(\.alarms).map(\.name)).sorted() }
+
+  /// How many more voting members can fail without a loss of quorum; nil if that is unknown.
+  public var failureTolerance: Int? {
+    isComplete ? max(0, healthyVoterCount - (voterCount / 2 + 1)) : nil
+  }
+
+  static func percent(_ member: MemberHealth) -> Int64 {
+    guard member.quotaBytes > 0 else { return 0 }
+    return Int64(min(1e6, 100 * Double(member.sizeBytes) / Double(member.quotaBytes)))
+  }
+
+  static func usage(_ member: MemberHealth) -> String {
+    "\(Units.bytes(member.sizeBytes)) of \(Units.bytes(member.quotaBytes)) (\(percent(member))%)"
+  }
+
+  /// The findings about active alarms. These need no quorum.
+  public var alarms: [Finding] {
+    var seen: Set<[String]> = []
+    return members.flatMap(\.alarms).compactMap { name, id in
+      guard seen.insert(name == "NOSPACE" ? [name] : [name, id]).inserted else { return nil }
+      if name == "NOSPACE" { return largest.map(noSpace) }
+      let member = members.first { $0.id == id }
+      let (host, subject) = (member?.host ?? "", member?.name ?? id)
+      guard name == "CORRUPT" else {
+        return Finding(
+          .otherAlarm, host: host, subject: subject,
+          "store member \(subject) has the alarm \(name)",
+          fix: "check that member's log, then run 'keelson store alarm disarm'")
+      }
+      return Finding(
+        .corruptAlarm, severity: .critical, host: host, subject: subject,
+        "alarm CORRUPT: the data of store member \(subject) is damaged; its log has the details",
+        fix: "the member repairs itself from the others, which clears the alarm; check its disk\n"
+          + "if the alarm stays, follow 'keelson help corruption', then run "
+          + "'keelson store alarm disarm'")
+    }
+  }
+
+  /// Returns a finding if the store is close to its quota.
+  var quota: [Finding] {
+    guard let largest, Self.percent(largest) >= Self.warningPercent else { return [] }
+    return [
+      Finding(
+        .storeAlmostFull, "the store uses \(Self.usage(largest)), and rejects writes at its quota",
+        fix: Self.spaceFix(largest))
+    ]
+  }
+
+  private func noSpace(_ member: MemberHealth) -> Finding {
+    let hasRoom = Self.percent(member) < Self.alarmClearPercent
+    return Finding(
+      .noSpaceAlarm, severity: .critical,
+      "alarm NOSPACE: the store uses \(Self.usage(member)); objects cannot be created or changed",
+      fix: hasRoom
+        ? "the store has enough space; run 'keelson store alarm disarm'"
+        : Self.spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
+    )
+  }
+
+  /// A graceful deletion first updates the pod, which the alarm prevents.
+  private static func spaceFix(_ member: MemberHealth) -> String {
+    let quota = min(member.quotaBytes, .max / 2) * 2
+    return """
+      delete objects that you do not need; for a pod, add '--force --grace-period=0'
+      then run 'keelson status' again for the new revision, and compact the history: \
+      'keelson store compact \(member.revision)'
+      or raise the quota on each store host: 'keelson up --quota-backend-bytes \(quota)'
+      """
+  }
+}

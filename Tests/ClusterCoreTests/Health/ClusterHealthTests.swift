@@ -1,0 +1,175 @@
+import Base
+import ClusterCore
+import JSON
+import Testing
+
+private let now = WallTime(milliseconds: 1_800_000_000_000)
+
+private func time(days: Int64) -> WallTime {
+  WallTime(milliseconds: now.milliseconds + days * 86_400_000)
+}
+
+/// A healthy cluster: the control plane hosts c1, c2, ..., and the worker node n1.
+private func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
+  var snapshot = ClusterSnapshot(hosts: [])
+  for name in (1...controlHosts).map({ "c\($0)" }) + ["n1"] {
+    var report = HostHealth(version: "1.4.0", time: now, directory: "/d")
+    report.uptimeSeconds = 100_000
+    report.holdsAPIAddress = name == "c1"
+    report.components = [.init(name: name, kind: .nodeAgent), .init(name: "p", kind: .proxy)]
+    report.disks = [.init(path: "/d", totalBytes: 100 << 30, availableBytes: 2 << 30)]
+    report.certificates = [
+      .init(
+        name: "a", isCA: false, lifetime: Lifetime(start: time(days: -250), end: time(days: 115)))
+    ]
+    report.nodes = [NodeHealth(name: name, hasHeartbeat: true)]
+    if name != "n1" {
+      var member = MemberHealth(name: name + "-store", host: name, url: "https://\(name)")
+      (member.servesReads, member.isLeader, member.id) = (true, name == "c1", name)
+      (member.sizeBytes, member.quotaBytes) = (79, 100)
+      report.members = [member]
+      snapshot.members.append(member)
+    }
+    var host = ObservedHost(
+      name: name, address: "192.0.2.1", roles: name == "n1" ? .node : .all,
+      response: .report(report))
+    host.nodes = report.nodes
+    snapshot.hosts.append(host)
+  }
+  snapshot.backups = []
+  snapshot.apiAddress = .init(address: "192.0.2.100", responds: true)
+  return snapshot
+}
+
+extension ClusterSnapshot {
+  fileprivate var ids: [String] { ClusterHealth(self).findings.map(\.id.rawValue) }
+
+  fileprivate mutating func edit(_ index: Int, _ change: (inout HostHealth) -> Void) {
+    guard var report = hosts[index].report else { return }
+    change(&report)
+    hosts[index].response = .report(report)
+  }
+
+  fileprivate mutating func powerOff(_ index: Int) {
+    hosts[index].response = .unreachable("timed out")
+    hosts[index].nodes[0].hasHeartbeat = false
+    guard index < members.count else { return }
+    (members[index].failure, members[index].servesReads) = ("timed out", false)
+  }
+}
+
+@Suite struct `The cluster health checks` {
+  private var snapshot = healthy()
+
+  @Test(arguments: [(1, 0), (2, 0), (3, 1), (4, 1), (5, 2)])
+  func `a healthy cluster has no findings`(members: Int, tolerance: Int) {
+    let health = ClusterHealth(healthy(controlHosts: members))
+    #expect(health.allFindings == [] && !health.needsAction)
+    #expect(health.store.failureTolerance == tolerance)
+  }
+
+  @Test mutating func `a lost host hides its member and its node`() {
+    snapshot.powerOff(1)
+    let health = ClusterHealth(snapshot)
+    #expect(snapshot.ids == ["HostUnreachable"])
+    #expect(health.findings[0].message.hasSuffix("loses quorum if one more member fails"))
+    #expect(health.allFindings.dropFirst().map(\.id) == [.memberDown, .nodeNotReady])
+  }
+
+  @Test mutating func `the causes of a lost quorum precede it, and an unrelated fault follows`() {
+    snapshot.powerOff(1)
+    snapshot.powerOff(2)
+    snapshot.members[0].servesReads = false
+    for index in [0, 3] { snapshot.edit(index) { $0.reachesStore = false } }
+    snapshot.edit(0) { $0.components[1].state = .notReady }
+    snapshot.edit(3) { $0.disks = [.init(path: "/d", totalBytes: 1 << 30, availableBytes: 0)] }
+    #expect(snapshot.ids == ["HostUnreachable", "HostUnreachable", "NoQuorum", "DiskFull"])
+  }
+
+  @Test mutating func `a member that only this host cannot reach is not down`() {
+    (snapshot.members[1].failure, snapshot.members[1].servesReads) = ("timed out", false)
+    #expect(snapshot.ids == ["StoreUnreachable"])
+    #expect(ClusterHealth(snapshot).store.failureTolerance == 1)
+  }
+
+  @Test mutating func `a host of an older release is not checked, and not at fault`() {
+    snapshot.hosts[1].response = .unsupported
+    snapshot.hosts[3].response = .refused
+    snapshot.hosts[3].nodes[0].version = "1.3.9"
+    let health = ClusterHealth(snapshot)
+    #expect(snapshot.ids == ["VersionsDiffer", "NotChecked", "NotChecked"] && !health.needsAction)
+    #expect(health.json["hosts"]?[1]?["status"] == "Unknown")
+    snapshot.hosts[3].nodes[0].version = "1.4.0"
+    #expect(snapshot.ids == ["HostAgentDown", "NotChecked"])
+  }
+
+  @Test(arguments: [("1.4.10", false), ("1.2.0", false), ("1.1.0", true), ("1.5.0", true)])
+  mutating func `a node may be two minor versions older`(version: String, isFault: Bool) {
+    snapshot.edit(3) { $0.version = version }
+    #expect(snapshot.ids == [isFault ? "VersionSkew" : "VersionsDiffer"])
+  }
+
+  @Test mutating func `a wrong local clock is attributed to the local host`() {
+    for index in 1...3 { snapshot.hosts[index].clockOffsetSeconds = -600 }
+    let findings = ClusterHealth(snapshot).findings
+    #expect(findings.map(\.message) == ["the clock of c1 is 10m ahead of the other hosts"])
+  }
+
+  @Test mutating func `a slow response is no clock skew`() {
+    snapshot.hosts[1].measureClock(sent: time(days: -1), received: time(days: 1))
+    #expect(snapshot.ids == [])
+  }
+
+  @Test mutating func `a missing backup counts after two intervals, unless the host just started`()
+  {
+    let day = Duration.seconds(86_400)
+    snapshot.backups = [BackupRecord(host: "c2", interval: day, since: time(days: -2))]
+    #expect(snapshot.ids == [])
+    snapshot.backups = [BackupRecord(host: "c2", interval: nil, since: time(days: -9))]
+    #expect(snapshot.ids == [])
+    snapshot.backups = [BackupRecord(host: "removed", interval: day, since: time(days: -9))]
+    #expect(snapshot.ids == [])
+    snapshot.backups = [BackupRecord(host: "c2", interval: day, since: time(days: -3))]
+    #expect(snapshot.ids == ["BackupTooOld"])
+    snapshot.edit(1) { $0.uptimeSeconds = 5 }
+    #expect(snapshot.ids == [])
+  }
+
+  @Test mutating func `text from another host is escaped`() {
+    snapshot.edit(3) { $0.components = [.init(name: "a\"\\\n", kind: .dns, state: .notRunning)] }
+    #expect(ClusterHealth(snapshot).metrics.hasSuffix(#"host="n1",subject="a\"\\\n"} 1"# + "\n"))
+    #expect(ClusterHealth(snapshot).findings[0].message.contains(#"a"\  on n1"#))
+  }
+
+  @Test func `a report survives encoding`() throws {
+    let report = try #require(snapshot.hosts[0].report)
+    #expect(HostHealth(try JSONValue(parsing: Bytes(report.json.text()))) == report)
+  }
+
+  @Test mutating func `no value in a report causes a crash`() throws {
+    let extremes: [JSONValue] = [
+      .number(JSONNumber(Int64.max)), .number(JSONNumber(Int64.min)), 0, "", .null, [], [[]],
+      "0000-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "99999999999999999999.1", false,
+      ["memberID:x alarm:NOSPACE "],
+    ]
+    func variants(_ value: JSONValue) -> [JSONValue] {
+      let ofFields = (value.object?.members ?? []).flatMap { member in
+        variants(member.value).map { variant -> JSONValue in
+          var object = value.object ?? JSONObject()
+          object[member.name] = variant
+          return .object(object)
+        }
+      }
+      return extremes + ofFields + (value[0].map(variants) ?? []).map { [$0] }
+    }
+    snapshot.members[1].failure = "timed out"
+    let reports = variants(try #require(snapshot.hosts[1].report).json).compactMap(HostHealth.init)
+    #expect(reports.count > 200)
+    for report in reports {
+      snapshot.hosts[1].response = .report(report)
+      snapshot.hosts[1].measureClock(sent: now, received: now)
+      let health = ClusterHealth(snapshot)
+      #expect(health.json["needsAction"] == .bool(!health.text.contains("No problems found")))
+    }
+  }
+}
