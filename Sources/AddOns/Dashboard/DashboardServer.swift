@@ -1,6 +1,6 @@
 public import APIServer
 public import APIServerCore
-import Base
+public import Base
 import HTTP
 import JSON
 public import Reconcilers
@@ -14,21 +14,25 @@ public struct DashboardServer: DashboardService {
   private let sessions: Sessions
   private let members: MemberReport
   private let certificates: CertificateReport
+  private let status: StatusReport?
   private let why: WhyReport
 
   /// - Parameters:
   ///   - store: The API server's client of the store.
   ///   - certificates: The report that `/page/api/certificates` gives.
+  ///   - status: Returns the output of `keelson status -o json`; nil without a cluster directory.
   ///   - connect: Makes a client of the one member that has these URLs.
   ///   - explain: Answers as `keelson why` does, from the evidence that the user may read.
   public init(
     store: StoreClient, certificates: CertificateReport,
+    status: (@Sendable () async throws -> Bytes)?,
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
     explain: @escaping @Sendable (Evidence) async throws -> Explanation
   ) {
     sessions = Sessions(store: store)
     members = MemberReport(store: store, connect: connect)
     self.certificates = certificates
+    self.status = status.map(StatusReport.init)
     why = WhyReport(explain: explain)
   }
 
@@ -65,6 +69,12 @@ public struct DashboardServer: DashboardService {
     case ("GET", "/page/api/certificates"):
       try asked.check(AccessAttributes(verb: "get", .path(path)))
       return APIResponse(json: try certificates.json())
+    case ("GET", "/page/api/status"):
+      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      guard let status else {
+        throw APIStatus(404, "NotFound", "the cluster status requires the flag --cluster-dir")
+      }
+      return APIResponse(json: try await status.json())
     case ("GET", "/page"): return APIResponse(StatusCode(rawValue: 301), ["location": "/page/"])
     case ("GET", _), ("HEAD", _):
       guard let file = DashboardAsset(path: path) else { throw APIStatus.noSuchPath }

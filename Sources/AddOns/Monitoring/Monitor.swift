@@ -38,7 +38,7 @@ public final class Monitor {
     let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
       completion(.success(ScrapeResponse(Bytes(registry.render()))))
     }
-    let fixed = settings.staticTargets + [own]
+    let fixed = settings.staticTargets + [own] + statusTargets(settings, loop: loop)
     pool.scrape(fixed)
     guard let client else { return }
     let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
@@ -85,6 +85,25 @@ public final class Monitor {
     port.pages["/api/v1/status/config"] = { _ in status.configuration }
     port.pages["/api/v1/status/flags"] = { _ in status.flags }
     port.pages["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
+  }
+
+  /// Each check starts a process and queries all hosts, so the interval has a minimum.
+  private func statusTargets(_ settings: MonitorSettings, loop: EventLoop) -> [ScrapeTarget] {
+    guard let check = settings.clusterStatus else { return [] }
+    let interval = max(settings.interval, .seconds(15))
+    let target = builtInTarget(job: "keelson-status", every: interval) { completion in
+      let completion = LoopBound(completion, on: loop)
+      Task(executorPreference: loop) {
+        let outcome: MetricsFetcher.Outcome
+        do {
+          outcome = .success(ScrapeResponse(try await check()))
+        } catch {
+          outcome = .failure(.noPage(reason: "\(error)"))
+        }
+        loop.submit { completion.value(outcome) }
+      }
+    }
+    return [target]
   }
 
   private func builtInTarget(

@@ -17,6 +17,8 @@ public struct MonitorSettings: Sendable {
   public var staticTargets: [ScrapeTarget] = []
   /// These pages of each node are scraped beside the agent's own.
   public var nodePages: [NodeMetricsEndpoint] = []
+  /// Returns the metrics of `keelson status`, which are scraped as the job `keelson-status`.
+  public var clusterStatus: (@Sendable () async throws -> Bytes)?
 
   public init(folder: String, interval: Duration) {
     self.folder = folder

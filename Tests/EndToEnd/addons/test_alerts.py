@@ -160,8 +160,6 @@ class Alerts(lab.Case):
 
         self.until(lambda: healths() == {"ok"})
         for expression in (
-                "etcd_server_has_leader", 'apiserver_request_total{code="200"}',
-                "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes < 0.8",
-                'kube_node_status_condition{condition="Ready",status="true"}',
+                "keelson_status_needs_action", 'apiserver_request_total{code="200"}',
                 'kube_pod_status_phase{phase="Pending"}'):
             self.until(lambda: query(SERVER, expression))

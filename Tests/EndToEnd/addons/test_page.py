@@ -157,6 +157,17 @@ class Shop(page_rig.BrowserCase):
         self.assertRegex(lag, r"^\d+ entr")
         self.look("store")
 
+    @lab.slow(15)
+    def test_the_status_shows_a_finding_until_it_is_fixed(self):
+        path = Path(self.cluster.folder, "pki/api/scheduler.crt")
+        path.write_text("damaged")
+        self.show("status")
+        self.page.wait("tr .badge", "CertificateInvalid")
+        self.page.wait("tr p", "keelson certs renew")
+        self.look("status")
+        self.cluster.keelson("certs", "renew")
+        self.page.wait(".notice", "No problems found")
+
     def test_certificates_have_the_days_that_openssl_reads(self):
         self.show("certificates")
         for name in ("api-ca", "clients/root"):

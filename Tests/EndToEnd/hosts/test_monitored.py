@@ -30,7 +30,7 @@ class Monitored(machines.Case):
 
         of_control_host = ["kube-etcd", "apiserver", "kube-controller-manager", "kube-scheduler"]
         of_node = ["kube-proxy", "coredns"] + ["kubelet"] * 3
-        wanted = sorted(of_control_host * 2 + of_node * 3 + ["kube-state-metrics", "prometheus"])
+        wanted = sorted(of_control_host * 2 + of_node * 3 + ["keelson-status", "kube-state-metrics", "prometheus"])
         lab.until(lambda: jobs_up() == wanted, targets)
         neighbour = lab.run("curl", f"http://{first.address}:9090/api/v1/labels")
         self.assertIn("is outside the cluster", neighbour.stdout)

@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 2, summary: "Prometheus-compatible metrics and alerts",
+    name: "monitoring", version: 3, summary: "Prometheus-compatible metrics and alerts",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",
@@ -71,6 +71,7 @@ private struct MonitoringBundle {
     let (pki, components) = (context.certificateFolder, context.components)
     var words = [
       "monitor", "--kubeconfig", context.kubeconfig, "--data-dir", context.dataFolder,
+      "--cluster-dir", context.clusterFolder,
       "--listen", hosts.map { "\($0):\(context.port)" }.joined(separator: ","),
       "--allow", components.clientRanges.joined(separator: ","),
       "--target", components.targets.joined(separator: ","),

@@ -1,7 +1,8 @@
 import JSON
 import KubeClientCore
 
-/// The alerts that the add-on `monitoring` brings for the cluster itself.
+/// The built-in alerts of the add-on `monitoring`. Those about the store, the hosts and the nodes
+/// select findings of `keelson status`, and so have no thresholds of their own.
 enum ClusterAlerts {
   static func object(in namespace: String) -> JSONValue {
     ObjectAddress(
@@ -15,12 +16,19 @@ enum ClusterAlerts {
       "TargetDown", "up == 0", for: "5m",
       summary: "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped."),
     alert(
-      "StoreHasNoLeader", "etcd_server_has_leader == 0", for: "1m", severity: "critical",
-      summary: "Store member {{ $labels.instance }} has no leader. See: keelson help members"),
+      "StoreHasNoLeader", #"keelson_status_finding{id=~"NoQuorum|MemberIsolated"}"#, for: "1m",
+      severity: "critical", summary: "A store member has no leader. Run: keelson status"),
     alert(
-      "StoreAlmostFull", "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8",
-      for: "5m", severity: "critical",
-      summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its store quota."),
+      "StoreAlmostFull", #"max(keelson_status_finding{id="StoreAlmostFull"})"#, for: "5m",
+      severity: "critical", summary: "The store is close to its quota. Run: keelson status"),
+    alert(
+      "ClusterProblem",
+      #"""
+      keelson_status_finding{
+        severity!="info", cause="", id!~"NoQuorum|MemberIsolated|StoreAlmostFull|NodeNotReady"}
+      """#,
+      for: "2m", severity: "{{ $labels.severity }}",
+      summary: "{{ $labels.id }} {{ $labels.host }} {{ $labels.subject }}. Run: keelson status"),
     alert(
       "APIServerErrors",
       """
@@ -29,7 +37,11 @@ enum ClusterAlerts {
       """,
       for: "10m", summary: "{{ $value | humanizePercentage }} of API server requests are failing."),
     alert(
-      "NodeNotReady", #"kube_node_status_condition{condition="Ready",status="true"} == 0"#,
+      "NodeNotReady",
+      #"""
+      max by (node) (
+        label_replace(keelson_status_finding{id="NodeNotReady"}, "node", "$1", "subject", "(.*)"))
+      """#,
       for: "5m", summary: "Node {{ $labels.node }} is not ready."),
     alert(
       "PodCrashLooping",

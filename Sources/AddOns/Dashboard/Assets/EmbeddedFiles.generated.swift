@@ -1388,7 +1388,7 @@ function menu(current) {
       icon(view.icon),
       h("span", {}, view.title),
       count > 0 && h("span.count", {}, count),
-      h("kbd", { "aria-hidden": true }, index + 1));
+      h("kbd", { "aria-hidden": true }, (index + 1) % 10));
   };
   return h("nav", { "aria-label": "Views" },
     VIEWS.map(entry),
@@ -1617,7 +1617,7 @@ export function listenToKeyboard() {
 export function showKeys() {
   const keys = (...names) => names.map((name) => h("kbd", {}, name));
   const content = facts(
-    [[keys("1"), "–", keys(VIEWS.length)], "Go to a view"],
+    [[keys("0"), "–", keys("9")], "Go to a view"],
     [keys("←", "↓", "↑", "→"), "Move between items (also h j k l)"],
     [keys("Enter"), "Open the details"],
     [keys("Esc"), "Close the details or clear the filter"],
@@ -1636,7 +1636,7 @@ function actionOf({ key, target }) {
     const next = !target.closest(".log") && neighbourOf(target, DIRECTIONS[key]);
     return next && (() => next.focus());
   }
-  const view = VIEWS[Number(key) - 1];
+  const view = /^\d$/.test(key) && VIEWS[(Number(key) + 9) % 10];
   return view ? () => openView(view) : SHORTCUTS[key];
 }
 
@@ -3162,7 +3162,7 @@ function timeLeft(milliseconds) {
 
 """##,
   "/page/views/index.js": ##"""
-// Lists the views in the order of the menu and of the keys 1, 2, 3 and so on.
+// Lists the views in the order of the menu and of the keys 1 to 9 and 0.
 //
 // A view has an `id` for the address, a `title`, an `icon`, and `draw`, which describes it.
 // It may have `count`, which gives a number for its entry in the menu.
@@ -3173,13 +3173,14 @@ import { metricsView } from "./metrics.js";
 import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
 import { rolloutsView } from "./rollouts.js";
+import { statusView } from "./status.js";
 import { storeView } from "./store.js";
 import { topologyView } from "./topology.js";
 import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
-  pipelinesView,
+  pipelinesView, statusView,
 ];
 
 """##,
@@ -3670,6 +3671,68 @@ function revisionRow({ number, metadata, pods, cause, changes }, index) {
 }
 
 """##,
+  "/page/views/status.js": ##"""
+// Shows the result of keelson status: the findings with their fixes, and the state of each host.
+
+import { h } from "../core/dom.js";
+import { passesFilter } from "../core/route.js";
+import { bytes } from "../model/numbers.js";
+import { badge, figures, heading, notice, placeholder, table } from "../parts/widgets.js";
+import { reading } from "../sources/reading.js";
+
+const TONES = { critical: "bad", warning: "wait", info: "idle", OK: "good", Unknown: "idle" };
+
+export const statusView = {
+  id: "status",
+  title: "Status",
+  icon: "M2.5 10h3.5l2-5 4 10 2-5h3.5",
+  draw() {
+    const source = reading("/page/api/status", { seconds: 5 });
+    return [
+      heading("Status", "The result of keelson status on the API server's host."),
+      placeholder(source) ?? content(source.value),
+    ];
+  },
+};
+
+function content({ needsAction, findings, hosts, store, backup }) {
+  const problems = findings.filter(({ severity }) => severity !== "info").length;
+  return [
+    figures(
+      ["Problems", problems, needsAction && "bad"],
+      ["Hosts", hosts.length],
+      ["Store leader", store.leader ?? "None", !store.leader && "bad"],
+      ["Member failures tolerated", store.failureTolerance]),
+    findings.length > 0
+      ? table(["Finding", "Message", "Fix"], findings.map(findingRow))
+      : notice("No problems found", "All checks passed."),
+    table(
+      ["Host", "Status", "Roles", "Version", "Disk free"],
+      hosts.filter(({ name, status }) => passesFilter(name, status)).map(hostRow)),
+    h("p.footnote", {}, `Store: ${store.summary}. Backup: ${backup.summary}.`),
+  ];
+}
+
+function findingRow({ id, severity, message, fix }) {
+  return [
+    badge({ tone: TONES[severity], word: id }),
+    h("p.sentence", {}, message),
+    fix.split("\n").map((step) => h("p.muted.sentence", {}, step)),
+  ];
+}
+
+function hostRow({ name, status, roles, version, report }) {
+  const free = report?.disks.map(({ availableBytes }) => availableBytes);
+  return [
+    h("b", {}, name),
+    badge({ tone: TONES[status] ?? "bad", word: status }),
+    roles,
+    version ?? "–",
+    free ? bytes(Math.min(...free)) : "–",
+  ];
+}
+
+"""##,
   "/page/views/store.js": ##"""
 // Shows the store's members: who leads, in which term, and how far each is behind.
 
@@ -3705,8 +3768,7 @@ function content(members) {
   });
   const voters = members.filter((member) => !member.isLearner);
   const answering = voters.filter((member) => member.status).length;
-  const spare = answering - (Math.floor(voters.length / 2) + 1);
-  const tone = spare < 0 ? "bad" : answering < voters.length && "wait";
+  const tone = !leader ? "bad" : answering < voters.length && "wait";
   const rows = members
     .filter(({ name }) => passesFilter(name))
     .sort((left, right) => naturally(left.name, right.name))
@@ -3720,8 +3782,7 @@ function content(members) {
       ["Revision", grouped(highest("revision"))]),
     table(TITLES, rows),
     complaints.length > 0 && h("div.failure", {}, complaints.map((text) => h("p", {}, text))),
-    h("p.footnote", {}, tolerance(spare),
-      " Lag is the number of committed Raft entries not yet applied."),
+    h("p.footnote", {}, "Lag is the number of committed Raft entries not yet applied."),
   ];
 }
 
@@ -3749,12 +3810,6 @@ function row({ id, name, urls, status }, role, committed) {
 
 function complaintsOf({ id, name, status, failure }) {
   return (status?.errors ?? [failure]).map((text) => `${name || id}: ${text}`);
-}
-
-function tolerance(spare) {
-  if (spare < 0) return "The store has lost quorum and rejects writes. See keelson help members.";
-  if (spare === 0) return "The store loses quorum if one more voting member fails.";
-  return `The store can tolerate the failure of ${counted(spare, "voting member")}.`;
 }
 
 """##,

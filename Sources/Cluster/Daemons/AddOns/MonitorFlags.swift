@@ -26,6 +26,9 @@ struct MonitorFlags {
       "kubeconfig", .text,
       help: "kubeconfig file of the cluster in which to discover scrape targets and rules")
     flags.declare(
+      "cluster-dir", .text,
+      help: "cluster directory; if set, the findings of keelson status are scraped as metrics")
+    flags.declare(
       "target", .repeated, help: "metrics endpoint to scrape, as JOB=URL or JOB=HOST:PORT")
     flags.declare(
       "job-tls", .repeated,
@@ -58,6 +61,7 @@ struct MonitorFlags {
       throw BadFlag("--interval: expected a duration from 1s to 24h")
     }
     var settings = MonitorSettings(folder: folder, interval: interval)
+    settings.clusterStatus = try clusterStatus()
     settings.limits = try limits()
     settings.externalURL = try externalURL()
     settings.staticTargets = try targets(every: interval)
@@ -74,6 +78,15 @@ struct MonitorFlags {
       IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
     }
     return settings
+  }
+
+  private func clusterStatus() throws(BadFlag) -> (@Sendable () async throws -> Bytes)? {
+    guard let directory = values.givenText("cluster-dir") else { return nil }
+    do {
+      return try StatusProgram(directory: directory).inBackground(format: "prometheus")
+    } catch {
+      throw BadFlag("--cluster-dir: cannot create a worker thread: \(error)")
+    }
   }
 
   private func externalURL() throws(BadFlag) -> String? {

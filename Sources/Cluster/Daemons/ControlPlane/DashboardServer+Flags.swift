@@ -22,7 +22,10 @@ extension DashboardServer {
     let folder = path.isEmpty ? nil : try ClusterDirectory(path)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
-    self.init(store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files)) { urls in
+    self.init(
+      store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files),
+      status: try folder.map { try StatusProgram(directory: $0.path).inBackground(format: "json") }
+    ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(
         endpoints: urls, credentials: credentials, options: options, loop: loop)

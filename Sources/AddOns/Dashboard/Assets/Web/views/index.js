@@ -1,4 +1,4 @@
-// Lists the views in the order of the menu and of the keys 1, 2, 3 and so on.
+// Lists the views in the order of the menu and of the keys 1 to 9 and 0.
 //
 // A view has an `id` for the address, a `title`, an `icon`, and `draw`, which describes it.
 // It may have `count`, which gives a number for its entry in the menu.
@@ -9,11 +9,12 @@ import { metricsView } from "./metrics.js";
 import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
 import { rolloutsView } from "./rollouts.js";
+import { statusView } from "./status.js";
 import { storeView } from "./store.js";
 import { topologyView } from "./topology.js";
 import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
-  pipelinesView,
+  pipelinesView, statusView,
 ];

@@ -32,8 +32,7 @@ function content(members) {
   });
   const voters = members.filter((member) => !member.isLearner);
   const answering = voters.filter((member) => member.status).length;
-  const spare = answering - (Math.floor(voters.length / 2) + 1);
-  const tone = spare < 0 ? "bad" : answering < voters.length && "wait";
+  const tone = !leader ? "bad" : answering < voters.length && "wait";
   const rows = members
     .filter(({ name }) => passesFilter(name))
     .sort((left, right) => naturally(left.name, right.name))
@@ -47,8 +46,7 @@ function content(members) {
       ["Revision", grouped(highest("revision"))]),
     table(TITLES, rows),
     complaints.length > 0 && h("div.failure", {}, complaints.map((text) => h("p", {}, text))),
-    h("p.footnote", {}, tolerance(spare),
-      " Lag is the number of committed Raft entries not yet applied."),
+    h("p.footnote", {}, "Lag is the number of committed Raft entries not yet applied."),
   ];
 }
 
@@ -76,10 +74,4 @@ function row({ id, name, urls, status }, role, committed) {
 
 function complaintsOf({ id, name, status, failure }) {
   return (status?.errors ?? [failure]).map((text) => `${name || id}: ${text}`);
-}
-
-function tolerance(spare) {
-  if (spare < 0) return "The store has lost quorum and rejects writes. See keelson help members.";
-  if (spare === 0) return "The store loses quorum if one more voting member fails.";
-  return `The store can tolerate the failure of ${counted(spare, "voting member")}.`;
 }
