@@ -6316,7 +6316,7 @@ This page covers day-to-day tasks: checking health, finding logs, stopping and s
 files.
 
 ```sh
-keelson status                                  # status of every component on this host
+keelson status                                  # health of the cluster, with a fix for each problem
 keelson certs                                   # certificate expiry
 tail /var/lib/keelson/logs/supervise.log        # recent component restarts
 keelson backup backup.tar                       # back up the store, keys and settings
@@ -6331,8 +6331,8 @@ commands on a cluster in another directory, set `KEELSON_DIR`.
 address ranges and the Service proxy mode (IPVS or nftables). If the proxy's state includes `drift repaired`, another
 program changed the proxy's kernel rules, and the proxy restored them.
 
-`keelson status` exits with code 1 if a component is not running or not ready, or if the store has an active alarm. The
-output explains how to resolve each alarm. In a multi-host cluster, run the command on each host.
+`keelson status` also checks the store and all other hosts, and exits with code 1 if you must act
+(`keelson help status`).
 
 | To check | Run |
 |---|---|
@@ -6450,6 +6450,7 @@ the directory, and `rm -r` would delete their files too.
 | Page | Covers |
 |---|---|
 | `production` | Checklist to complete before you run production workloads |
+| `status` | Check the health of the store and all hosts |
 | `troubleshooting` | Causes and fixes of common problems, by symptom |
 | `hosts` | High availability: set up a multi-host cluster, add and remove hosts, recover from failures |
 | `fleet` | Set up and upgrade many hosts over SSH from an inventory file |
@@ -6546,7 +6547,7 @@ kubectl get nodes
   (`keelson help monitoring`). With the add-on, all pods and all users on the cluster's hosts can read the metrics
   without authentication.
 - Alerts are sent to a webhook (`keelson help alerts`).
-- An external check runs `keelson status` on each host. The monitoring add-on runs on one host and does not fail over.
+- An external check runs `keelson status` on two or more hosts. The monitoring add-on runs on one host and does not fail over.
 - Disk usage of the cluster directory and of `/var/log` is monitored.
 
 ## Upgrades
@@ -6557,14 +6558,102 @@ kubectl get nodes
   (`keelson help install`).
 
 """#),
+  ManualPage(topic: "status", aliases: [], chapter: "Operations", title: "Check cluster health", text: #"""
+# Check cluster health
+
+`keelson status` checks the store and every host of the cluster. It lists root causes first, each with its fix, and
+exits with code 1 only if you must act. You can run it on any host, even if the store has no quorum.
+
+```sh
+keelson status                  # check the whole cluster
+keelson status --local          # check only this host
+keelson status -o json          # for scripts
+keelson status -o prometheus    # the findings as metrics
+```
+
+The output starts with the processes on this host. The cluster follows:
+
+```text
+  Store:       2 of 3 members healthy, leader c1-store, tolerates no failure
+  Size:        1.2 MiB of 2.0 GiB (0%)
+  Alarms:      none
+  Virtual IP:  10.0.0.100, holder c1
+  Backup:      none yet
+
+  HOST  STATUS           VERSION  NODE      DISK FREE  CLOCK  CERTS  CA
+  c1    OK               0.1.6    Ready     76.4 GiB   +0s    364d   3649d
+  c2    OK               0.1.6    Ready     76.4 GiB   +0s    364d   3649d
+  c3    HostUnreachable  0.1.6    NotReady  ?          ?      ?      ?
+
+  WARNING HostUnreachable: host c3 (10.0.0.3) is unreachable: connection timed out; the store loses quorum if one more member fails
+    -> start the host and check its network; if it is running, run 'keelson status' there
+    -> if it is permanently lost, run 'keelson hosts remove c3'
+
+1 problem found.
+```
+
+`CLOCK` is the offset from the median of the hosts' clocks. `CERTS` and `CA` show the time until the first certificate
+and the first certificate authority (CA) expire. A `?` marks a value that could not be observed.
+
+`keelson doctor`, the warnings of `keelson hosts`, the dashboard and the built-in alerts (`keelson help alerts`) use the
+same checks.
+
+## Findings
+
+A `critical` finding means that the cluster cannot serve requests or accept writes. A `warning` also requires action.
+An `info` finding does not affect the exit code. The IDs do not change between releases.
+
+| ID | Meaning |
+|---|---|
+| `HostUnreachable`, `HostStopped` | The host does not respond, or Keelson is not running on it |
+| `HostAddressChanged` | The host no longer has the address that it joined with. Other hosts report `HostUnreachable`. |
+| `HostRemoved`, `HostNotRegistered` | The host is not in the cluster's host list |
+| `NoQuorum` | No store member can serve a linearizable read |
+| `MemberDown`, `MemberIsolated` | A member does not respond, or it has no connection to a leader |
+| `StoreUnreachable` | A host cannot reach the store or one of its members |
+| `StoreAlmostFull` | The store uses at least 80% of its quota |
+| `StoreNoSpace`, `StoreCorrupt`, `StoreAlarm` | The store has the alarm NOSPACE, CORRUPT or another alarm |
+| `UnreadableKeys` | The API server cannot decode some keys in the store |
+| `DiskAlmostFull`, `DiskFull` | Free space is below both 10% and 1 GiB, or below both 1% and 64 MiB |
+| `APIServerDown`, `ControllerManagerDown`, `SchedulerDown`, `HostAgentDown`, `NodeAgentDown`, `ProxyDown`, `DNSDown`, `AddOnDown` | The component is not running, not ready, not responding or crash looping |
+| `VirtualIPDown`, `VirtualIPConflict` | The API virtual IP does not respond, or several hosts hold it |
+| `NodeNotReady`, `NodePressure` | A node is not ready, or it has disk, memory or PID pressure |
+| `NetworkProblem` | A proxy reports a problem, such as a missing route or a failed BGP session |
+| `ClockSkew` | A host's clock is off by more than 30 seconds |
+| `CertificateExpiring`, `CertificateInvalid` | Less than a sixth of a certificate's lifetime is left, or it is expired, damaged or missing |
+| `VersionSkew` | The hosts' versions are not supported together (`keelson help upgrades`) |
+| `BackupFailed`, `BackupTooOld` | The last scheduled backup failed, or none has succeeded for two intervals |
+| `VersionsDiffer`, `HostJoining`, `NotChecked` | Info: an upgrade or a join is not finished, or a host could not be checked |
+
+## JSON output
+
+| Field | Contents |
+|---|---|
+| `needsAction` | `true` if the exit code is 1 |
+| `findings` | The findings in order, each with `id`, `severity`, `host`, `subject`, `message` and `fix` |
+| `consequences` | Findings that the text output omits, because the finding in `cause` explains them |
+| `store` | `hasQuorum`, `failureTolerance`, `leader`, `sizeBytes`, `quotaBytes`, `alarms` and `members` |
+| `backup` | `ageSeconds` of the last backup, and each host's backup `records` |
+| `hosts` | Each host's `status`, `version`, `nodes` and `clockOffsetSeconds`, and its own `report` or `null` |
+
+## Limits
+
+- The command queries the host agent of each host on TCP port 6444. If a firewall blocks that port on a worker node, or
+  if a host runs an older release, the result is `NotChecked`. On a control plane host, the command still checks that
+  host's store member and node.
+- A worker node cannot read the heartbeats of other nodes. It reports another worker node that is down as `NotChecked`.
+- A worker node that loses power or has a hung node agent is reported after its heartbeat expires.
+- The command does not check your workloads (`keelson help why`) or the pod network (`keelson doctor`).
+
+"""#),
   ManualPage(topic: "troubleshooting", aliases: ["troubleshoot"], chapter: "Operations", title: "Troubleshooting", text: #"""
 # Troubleshooting
 
 For each symptom, this page lists diagnostic commands, likely causes and fixes. Start with these commands:
 
 ```sh
-keelson doctor                # checks the host and the cluster, and prints a fix for each problem
-keelson status                # status of the cluster's processes on this host, and store alarms
+keelson status                # checks the store and all hosts, and prints a fix for each problem
+keelson doctor                # also checks this host's runtime, ports, firewall and pod network
 keelson get pods -A -o wide   # works even if the API server is down
 keelson why deploy/web        # explains why an object is not ready, and suggests a fix
 ```
@@ -6574,8 +6663,8 @@ The logs of Keelson's processes are in the `logs` subdirectory of the cluster di
 `logs/supervise.log` records process restarts.
 
 `keelson doctor` checks the container runtime, address ranges, disk space, ports and firewall of this host. If the host
-has a cluster, it also checks the certificates, components, nodes, connections to the other hosts, and the pod network.
-It exits with 1 if a check fails, and with 0 if there are only warnings.
+has a cluster, it also runs the checks of `keelson status` (`keelson help status`), and tests the connections to the
+other hosts and the pod network. It exits with 1 if a check fails, and with 0 if there are only warnings.
 
 ## Pod is Pending
 
@@ -6699,7 +6788,7 @@ More information: `keelson help storage`.
 
 ```sh
 keelson why node/n2
-keelson status                # run this on the node's host
+keelson status
 ```
 
 | Cause | Fix |
@@ -6817,8 +6906,7 @@ Without a quorum (a majority of the store members), requests fail with `etcdserv
 `etcdserver: request timed out` or `context deadline exceeded`. Pods that are already running keep running.
 
 ```sh
-keelson status
-keelson store endpoint status --cluster -w table   # shows the members that respond, and the leader
+keelson status                # names the hosts and members that are down
 ```
 
 | Cause | Fix |
@@ -6835,13 +6923,13 @@ you have permanently lost. Never start those members again. Afterward, remove th
 ## etcdserver: mvcc: database space exceeded
 
 The store has reached its space quota (2 GiB by default) and raised the NOSPACE alarm. You cannot create or update
-objects. You can delete objects such as ConfigMaps. Gracefully deleting a running pod fails, because the deletion first
-updates the Pod object. `keelson status` shows the alarm, the space in use and the current revision.
+objects. You can delete objects such as ConfigMaps. To delete a running pod, add `--force --grace-period=0`, because a
+graceful deletion first updates the Pod object. `keelson status` warns when the store reaches 80% of its quota.
 
 To free up space, delete objects or keys that you do not need, and then compact the history:
 
 ```sh
-keelson status                # prints the compact command with the current revision
+keelson status                # after the deletions: prints the compact command with the current revision
 keelson store compact REVISION
 keelson store alarm list
 ```
@@ -6978,7 +7066,7 @@ keelson status               # exits with code 0
 
 To use kubectl from another machine, copy `/var/lib/keelson/kubeconfig` to that machine.
 
-To test failover, run `keelson status` on each host to find the one that holds the API virtual IP. Run `keelson down` on
+To test failover, run `keelson status` to find the host that holds the API virtual IP. Run `keelson down` on
 that host, and check that `kubectl get nodes` still works on another host. Then run `keelson up` on the stopped host.
 
 ## Host roles
@@ -6996,7 +7084,7 @@ Regardless of its roles, every host runs the host agent (`keeper`). The host age
 watches for changes to the cluster's hosts and certificate authorities (CAs). When a store or control plane host is
 added or removed, the host agent restarts the local components with the new server addresses. Pods keep running.
 
-`keelson status`, `up`, `down`, `certs` and `upgrade` apply only to the local host. `keelson hosts` lists all hosts.
+`keelson up`, `down`, `certs` and `upgrade` apply only to the local host. `keelson status` checks all hosts.
 
 ## Flags of init and join
 
@@ -7102,6 +7190,7 @@ In iptables, ufw and firewalld, Keelson opens the following ports to traffic fro
 | TCP 2381 | `store` | Store requests from nodes |
 | TCP 6443 | `control-plane` | The Kubernetes API |
 | TCP 6444 | `control-plane` | Joining hosts and renewing their certificates |
+| TCP 6444 | any | Health requests of `keelson status` on other hosts |
 | UDP 6444 | `control-plane` | Electing the holder of the API virtual IP |
 | TCP 10250 | `node` | The kubelet API: pod logs, exec, attach, port forwarding and metrics |
 | UDP 8472 | `node` | VXLAN, with `--overlay vxlan` |
@@ -7801,6 +7890,7 @@ object does not exist. To inspect a pod that was already deleted, see `keelson h
 | Job | Suspension, its pods, and the cause of its failure |
 | PersistentVolumeClaim (PVC) | Its StorageClass, the available volumes, the provisioner, and the pod that uses it |
 | Service | Its selector, its pods, its `targetPort` and its load balancer |
+| Node | Heartbeats, readiness, and disk, memory or PID pressure |
 | Ingress | Its IngressClass, the nodes that serve it, its Secrets and its Services |
 | NetworkPolicy | Whether all nodes enforce it, and how many pods it selects |
 | Node | Its heartbeat and its `Ready` condition |
@@ -8108,6 +8198,7 @@ keelson dashboard --kubeconfig ada.yaml    # sign in as another user
 | `7` | Store | The role, Raft term and lag of each store member |
 | `8` | Certificates | The certificates and CAs on the API server's host, and the days until they expire |
 | `9` | Pipelines | The latest release of each pipeline: its commit, its stage durations, and the log lines of a failure |
+| `0` | Status | The findings of `keelson status` with their fixes, and the state of each host |
 
 Use the arrow keys to move between items, and Enter to open the details of an object. Press `/` to filter, `n` to select a
 namespace, and `?` to list all shortcuts. In the details panel, you can scale or restart a workload, or delete a pod.
@@ -8117,7 +8208,8 @@ setting of your system.
 
 The dashboard updates objects with API watches, which resume after a lost connection. While the dashboard is
 disconnected, a banner shows the time of the last update. The dashboard polls other data, but only while that data is
-displayed: resource usage every 5 seconds, alerts every 2 seconds, and store member status three times per second.
+displayed: resource usage and cluster status every 5 seconds, alerts every 2 seconds, and store member status three
+times per second.
 
 ## Access the dashboard from another machine
 
@@ -8161,11 +8253,11 @@ Scale, Restart or Delete buttons.
 The Why view, which diagnoses stuck objects, reads only objects that the user can list. Without cluster-wide access, the
 user sees the scheduler's message for an unschedulable pod instead of the reason why each node cannot run the pod.
 
-The Metrics view requires `get` permission on `services/proxy` in the `keelson-monitoring` namespace. The Store and
-Certificates views require this role:
+The Metrics view requires `get` permission on `services/proxy` in the `keelson-monitoring` namespace. The Store,
+Certificates and Status views require this role:
 
 ```sh
-kubectl create clusterrole page-health --verb=get --non-resource-url=/page/api/store,/page/api/certificates
+kubectl create clusterrole page-health --verb=get --non-resource-url=/page/api/store,/page/api/certificates,/page/api/status
 ```
 
 ## Sign-in links and sessions
@@ -8210,7 +8302,7 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 - A cluster can have at most 4,096 dashboard sessions and 4,096 unused sign-in links. Signing in requires the store to
   have quorum.
 - If the API server runs without `--cluster-dir`, the Certificates view lists only the certificates named in the API
-  server's flags.
+  server's flags, and the Status view is not available.
 - If you set up the store (Keelson's equivalent of etcd) manually, grant the API server access to all key prefixes that
   `keelson help roles` lists for `apiserver`. See `keelson help manual-setup`.
 
@@ -9022,6 +9114,7 @@ kubectl -n keelson-monitoring create rolebinding ann --role metrics-reader --use
 | `kubelet` | Each node agent, including the resource usage of its containers |
 | `kube-proxy`, `coredns` | The Service proxy and the DNS server of each node |
 | `kube-state-metrics` | The standard `kube_*` metrics about the state of objects |
+| `keelson-status` | The findings of `keelson status`, at most every 15 seconds (`keelson help alerts`) |
 | `prometheus` | The monitor itself |
 | `kubernetes-pods`, `kubernetes-service-endpoints` | Pods and Services annotated with `prometheus.io/scrape: "true"` |
 
@@ -9235,6 +9328,22 @@ curl 127.0.0.1:9090/api/v1/rules             # show the health and last error of
 kubectl describe promrule,amcfg shop         # show Events about invalid rules and failed webhooks
 kubectl get promrule keelson -n keelson-monitoring -o yaml     # show the default alerts for the cluster
 ```
+
+## Built-in alerts
+
+The add-on runs the checks of `keelson status` (`keelson help status`), and stores each finding as a series of
+`keelson_status_finding`. Its labels are `id`, `severity`, `host` and `subject`. A finding that another one explains
+also has the label `cause`.
+
+| Alert | Fires for |
+|---|---|
+| `StoreHasNoLeader` | The finding `NoQuorum` or `MemberIsolated`, after 1 minute |
+| `StoreAlmostFull`, `NodeNotReady` | The finding of the same name, after 5 minutes |
+| `ClusterProblem` | Every other finding that requires action and has no `cause`, after 2 minutes |
+| `TargetDown`, `APIServerErrors`, `MonitorCannotWrite` | Failed scrapes, failed API requests, and samples that cannot be stored |
+| `PodCrashLooping`, `PodPending`, `VolumeAlmostFull` | Problems of your workloads |
+
+If an earlier release enabled the add-on, run `keelson addon enable monitoring` to update these alerts.
 
 ## Alerting and recording rules
 
