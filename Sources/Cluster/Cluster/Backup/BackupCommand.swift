@@ -34,6 +34,7 @@ extension Command {
         let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
         let archive = try await backup.write(to: path)
         steps.heading(archive.summary)
+        await backup.recordManual(archive)
         return 0
       }
     }

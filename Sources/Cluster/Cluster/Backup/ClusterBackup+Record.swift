@@ -1,0 +1,30 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import JSON
+import StoreClient
+
+extension ClusterBackup {
+  /// Records a manual backup for `keelson status`. It has a key of its own, so that it neither
+  /// delays the next scheduled backup nor hides the failure of one.
+  func recordManual(_ archive: BackupArchive) async {
+    // A store without a cluster contains only the user's keys.
+    guard !plan.isStoreOnly else { return }
+    let (host, time) = (
+      plan.membership?.host.name ?? BackupRecord.singleHost, archive.manifest.created
+    )
+    var record = BackupRecord(host: host, interval: nil, since: time)
+    record.lastSuccess = BackupRecord.Success(
+      time: time, location: archive.name, sizeBytes: Int64(clamping: archive.sizeBytes))
+    let put = PutRequest(
+      key: Bytes(BackupRecord.key(of: host) + "/manual"), value: Bytes(record.json.text()))
+    do {
+      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      let store = HostStore(try access.client(timeout: .seconds(2)))
+      _ = try await store.closing { try await store.client.put(put) }
+    } catch {
+      complain("Warning: the backup is complete, but it cannot be recorded in the store: \(error)")
+    }
+  }
+}
