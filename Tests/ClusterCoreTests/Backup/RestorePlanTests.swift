@@ -85,7 +85,7 @@ private func later(_ seconds: Int64) -> WallTime {
 }
 
 @Suite struct `The hosts of a restored cluster` {
-  private let range = IPv4Range("10.244.0.0/16")!
+  private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16)
   private let stored = HostList([
     host("c1", 1, .all), host("c2", 2, .all), host("api", 3, .controlPlane), host("n1", 4, .node),
   ])
@@ -99,7 +99,8 @@ private func later(_ seconds: Int64) -> WallTime {
   private static func host(_ name: String, _ number: Int, _ roles: HostRoles, uid: String? = nil)
     -> Host
   {
-    var host = Host(name: name, address: IPv4Address("10.0.0.\(number)")!, roles: roles)
+    var host = Host(
+      name: name, address: IPv4Address(bits: 0x0A00_0000 + UInt32(number)), roles: roles)
     (host.uid, host.podRangeIndex, host.isServing) = (uid ?? name, number - 1, roles.isServer)
     return host
   }

@@ -23,6 +23,9 @@ struct RestoreTarget {
   ) throws {
     source = try Self.plan(in: archive)
     plan = present ?? source
+    guard (plan.membership == nil) == (source.membership == nil) else {
+      throw RestoreRefusal.otherKind(isMultiHost: plan.membership != nil)
+    }
     if present == nil { plan.sharesFolder = try !directory.foreignPaths().isEmpty }
     guard let membership = plan.membership else {
       if let flag = ["name", "address", "roles", "api-address"].first(where: values.isGiven) {
@@ -32,8 +35,10 @@ struct RestoreTarget {
     }
     var history = Self.history(in: archive, of: source)
     if present != nil {
-      history.record(HostList(membership.servers.hosts + [membership.host]), removed: [])
-      history.merge(try HostHistory(in: directory, adding: ClusterRecords()))
+      let older = history
+      history = try HostHistory(in: directory, adding: ClusterRecords())
+      history.addUnknown(membership.servers.hosts + [membership.host], removed: older.removed)
+      history.addUnknown(older.includingMissing(HostList()).hosts)
     }
     let host = try Self.host(values, after: membership.host, isPresent: present != nil)
     let hosts =
@@ -78,11 +83,9 @@ struct RestoreTarget {
     func json(_ name: String) -> JSONValue? {
       archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
     }
-    var history = HostHistory()
+    var history = HostHistory(json("pki/host-history.json"))
     let servers = HostList(json("servers.json")) ?? source.membership?.servers ?? HostList()
-    history.record(
-      HostList(servers.hosts + [source.membership?.host].compactMap(\.self)), removed: [])
-    history.merge(HostHistory(json("pki/host-history.json")))
+    history.addUnknown(servers.hosts + [source.membership?.host].compactMap(\.self))
     return history
   }
 
@@ -96,8 +99,10 @@ struct RestoreTarget {
       throw BadFlag("--roles: the restored host must have the roles store and control-plane")
     }
     guard isPresent else {
-      let detected = try HostPreflight.host(values, towards: nil)
-      var host = Host(name: detected.name, address: detected.address, roles: roles)
+      var flags = FlagSet(command: "")
+      flags.declareHost(roles: "\(roles)")
+      let given = ["name", "address"].filter(values.isGiven).map { "--\($0)=\(values.text($0))" }
+      var host = try HostPreflight.host(try flags.parse(given), towards: nil)
       host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
       return host
     }
@@ -105,6 +110,7 @@ struct RestoreTarget {
       throw BadFlag("--name: this host is already in the cluster as \(previous.name)")
     }
     let address = try values.address("address") ?? previous.address
+    if address == previous.address, roles == previous.roles { return previous }
     var host = Host(name: previous.name, address: address, roles: roles)
     (host.uid, host.podRangeIndex) = (previous.uid, previous.podRangeIndex)
     if let objection = host.objection { throw BadFlag("--address: \(objection)") }

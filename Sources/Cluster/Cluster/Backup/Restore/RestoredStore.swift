@@ -26,7 +26,7 @@ struct RestoredStore {
   /// Builds each member's draft. It leaves the current data as it is, so members can be running.
   func prepare(currentRevision: Int64?) throws {
     let temporaryKey = directory.run + "/restore.key"
-    // If these cannot be removed, the next restore replaces them.
+    // If it cannot be removed, the next restore replaces it.
     defer { try? Files.removeTree(temporaryKey) }
     var keyFile = Files.exists(presentKey) ? presentKey : nil
     if keyFile == nil, let key = archive.clusterFiles[RestoredFiles.encryptionKey] {

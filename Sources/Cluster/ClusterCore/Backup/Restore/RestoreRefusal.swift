@@ -3,6 +3,8 @@ public import Base
 /// The reason why a restore does not start. Nothing has been changed.
 public enum RestoreRefusal: Error, Hashable, Sendable {
   case otherCluster
+  /// The cluster was converted between single-host and multi-host. The value is its present kind.
+  case otherKind(isMultiHost: Bool)
   case clockIsBehind(created: WallTime)
   case serversRespond([String])
   case diskIsFull(requiredBytes: UInt64, available: UInt64)
@@ -14,6 +16,9 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
   public var message: String {
     switch self {
     case .otherCluster: "the cluster directory contains a different cluster"
+    case .otherKind(let isMultiHost):
+      "this is a \(isMultiHost ? "multi" : "single")-host cluster, but the backup is of a "
+        + "\(isMultiHost ? "single" : "multi")-host cluster"
     case .clockIsBehind(let created):
       "this host's clock is earlier than the time of the backup (\(created.rfc3339))"
     case .serversRespond(let hosts):
@@ -30,7 +35,7 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
 
   public var advice: String {
     switch self {
-    case .otherCluster:
+    case .otherCluster, .otherKind:
       "choose another --dir, or delete that cluster with 'keelson down --purge' (single host) or "
         + "'keelson reset'"
     case .clockIsBehind: "correct the clock"

@@ -70,8 +70,9 @@ public struct RestoredHosts: Hashable, Sendable {
 }
 
 extension HostHistory {
-  /// Adds another history of the same cluster, whose records of a host take precedence.
-  public mutating func merge(_ other: HostHistory) {
-    record(other.includingMissing(HostList()), removed: other.removed)
+  /// Adds older information about the same cluster. It does not replace the record of any host.
+  public mutating func addUnknown(_ hosts: [Host], removed uids: Set<String> = []) {
+    record(HostList(), removed: uids)
+    for host in hosts where !hasHost(named: host.name) { record(HostList([host]), removed: []) }
   }
 }
