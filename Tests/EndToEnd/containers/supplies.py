@@ -68,6 +68,18 @@ def bird():
     return cached("bird", unpack) + "/usr/sbin"
 
 
+def postgresql() -> str:
+    """Returns a directory with Debian's PostgreSQL. Installing the packages would start a server."""
+    def unpack(directory: str) -> None:
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "postgresql-15",
+                        "postgresql-client-15"], cwd=directory, check=True)
+        for package in glob.glob(f"{directory}/*.deb"):
+            subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
+            os.unlink(package)
+
+    return cached("postgresql-15", unpack)
+
+
 def firewalls():
     """Returns a directory with the packages of ufw and firewalld. Installing them would start services."""
     return cached("firewalls", lambda directory: subprocess.run(

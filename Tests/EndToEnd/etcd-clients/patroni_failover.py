@@ -22,15 +22,6 @@ AS_NOBODY = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "
              "--ambient-caps=+dac_read_search"]
 
 
-def unpack_postgresql(directory):
-    """Unpacks Debian's packages. Installing them would create a database cluster and start its server."""
-    subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "postgresql-15",
-                    "postgresql-client-15"], cwd=directory, check=True)
-    for package in list(Path(directory).glob("*.deb")):
-        subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
-        package.unlink()
-
-
 class Database:
     """A Patroni process and its PostgreSQL server."""
 
@@ -127,5 +118,5 @@ class Failover(ThreeMembers):
 
 if __name__ == "__main__":
     PYTHON = pypi.python("patroni[etcd3]==4.1.6", "psycopg2-binary==2.9.13")
-    POSTGRESQL = supplies.cached("postgresql-15", unpack_postgresql) + "/usr/lib/postgresql/15/bin"
+    POSTGRESQL = supplies.postgresql() + "/usr/lib/postgresql/15/bin"
     sys.exit(main())
