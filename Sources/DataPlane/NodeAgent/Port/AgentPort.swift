@@ -18,6 +18,7 @@ import Transport
 ///     GET       /usage/<node>
 ///     GET       /network/<node>?<a NetworkProbe>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
+///     POST      /volumes/<name>
 ///     GET|POST  /exec/<namespace>/<pod>/<container>
 ///     GET|POST  /attach/<namespace>/<pod>/<container>
 ///     GET|POST  /portForward/<namespace>/<pod>
@@ -37,6 +38,7 @@ final class AgentPort {
     loop: loop, delegate: self, logger: logger, limits: .agentPort)
   private lazy var systemLogs = SystemLogs(server: server)
   private var logs: LogDesk?
+  private var volumes: VolumeDownloads?
   /// It is made for the first probe of the network.
   private var inspectors: WorkerPool?
   private var sessions: [HTTPStreamID: SessionConnection] = [:]
@@ -59,6 +61,8 @@ final class AgentPort {
     neighbours = NeighbourMetrics(nodeAddress: agent.address, loop: loop)
     logs = try LogDesk(
       server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
+    volumes = try VolumeDownloads(
+      server: server, node: NodeDirectory(Files.folder(of: podsFolder)), loop: loop, logger: logger)
     address = try server.listen(as: configuration, logger: logger)
   }
 
@@ -77,6 +81,15 @@ final class AgentPort {
   private func route(
     _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
   ) throws(StreamRefusal) {
+    // POST, because a user who may only read `nodes/proxy` must not read volumes through an API
+    // server.
+    if request.method == "POST", parts.count == 2, parts[0] == "volumes" {
+      guard configuration.isAPIServer(request.peer) else {
+        throw StreamRefusal(.forbidden, "only the control plane can copy volumes\n")
+      }
+      try volumes?.begin(parts[1], on: id)
+      return
+    }
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty
     else { throw StreamRefusal(.methodNotAllowed, "Method Not Allowed\n") }
     guard let query = URLQuery(request.query.array[...]) else {
@@ -198,10 +211,12 @@ extension AgentPort: AgentPortDelegate {
     authorizer.cancel(stream)
     logs?.forget(stream)
     systemLogs.cancel(stream)
+    volumes?.cancel(stream)
   }
 
   func requestWritable(on stream: HTTPStreamID) {
     logs?.pump(stream)
     systemLogs.pump(stream)
+    volumes?.pump(stream)
   }
 }

@@ -21,15 +21,18 @@ final class ContainerCaller {
   ) throws(Errno) {
     self.podsFolder = podsFolder
     self.loop = loop
-    self.answer = answer
+    self.answer = { answer($0, $0.discountingFreeze($1)) }
     boot = try HostIdentity.boot()
     cgroups = try CgroupHome.discover()
-    network = NetworkProber(loop: loop, answer: answer)
+    network = NetworkProber(loop: loop, answer: self.answer)
     runner = ProbeRunnerLink(podsFolder: podsFolder)
   }
 
   /// Never answers from within this call.
   func perform(_ call: ContainerCall) {
+    if call.isProbe, PodFreezer.wasFrozen(call.uid, within: .zero) {
+      return loop.submitLocally { [self] in answer(call, ContainerCall.frozenOutcome) }
+    }
     let folder = PodDirectory("\(podsFolder)/\(call.uid)")
     let isContainer = call.spec.oci != nil
     switch call.action {
@@ -76,5 +79,21 @@ final class ContainerCaller {
         answer(call, .errored("cannot execute \(arguments[0]): \(error)"))
       }
     }
+  }
+}
+
+extension ContainerCall {
+  /// It counts neither as a success nor as a failure.
+  fileprivate static let frozenOutcome = CallOutcome.errored(
+    "the pod is frozen while a backup copies its volumes")
+
+  fileprivate var isProbe: Bool { [.startup, .readiness, .liveness].contains(purpose) }
+
+  /// A probe that failed while the pod was frozen says nothing about the pod's health.
+  fileprivate func discountingFreeze(_ outcome: CallOutcome) -> CallOutcome {
+    guard isProbe, case .failed = outcome,
+      PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))
+    else { return outcome }
+    return Self.frozenOutcome
   }
 }

@@ -15,7 +15,7 @@ import Objects
 /// mounted there is no folder that they could write to by mistake.
 struct LocalVolume {
   private let node: NodeDirectory
-  private let name: String
+  let name: String
 
   init(_ name: String, of node: NodeDirectory) {
     self.name = name
@@ -32,7 +32,7 @@ struct LocalVolume {
 
   private var folder: String { "\(node.volumesPath)/\(name)" }
   private var image: VolumeImage { .init(file: folder + "/image", mountPoint: folder + "/files") }
-  private var data: String { image.mountPoint + "/data" }
+  var data: String { image.mountPoint + "/data" }
   private var sizeFile: String { folder + "/size" }
   private var reasonFile: String { folder + "/unlimited" }
   private var isPlainFolder: Bool { Files.exists(reasonFile) }
@@ -76,6 +76,11 @@ struct LocalVolume {
     try link()
   }
 
+  /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
+  func unlimitedReason() throws(HostFailure) -> String? {
+    isPlainFolder ? try read(reasonFile) : nil
+  }
+
   /// Gives back the mount and the loop device, as a reboot would.
   func unmount() throws(HostFailure) {
     if image.isMounted { try image.unmount() }
@@ -83,9 +88,20 @@ struct LocalVolume {
 
   // MARK: - Making and removing
 
-  private func make(bytes: Int64) throws(HostFailure) {
+  /// Creates the volume. `populate` receives the directory that contains `data`. With
+  /// `unlimitedReason`, the volume is a plain directory.
+  func make(
+    bytes: Int64, unlimitedReason: String? = nil,
+    populate: (String) throws(HostFailure) -> Void = { _ throws(HostFailure) in }
+  ) throws(HostFailure) {
     try draft.remove()
-    try draft.fill(bytes: bytes)
+    try draft.fill(bytes: bytes, unlimitedReason: unlimitedReason)
+    do throws(HostFailure) {
+      try populate(draft.image.mountPoint)
+    } catch {
+      try draft.remove()
+      throw error
+    }
     try trying(to: "create \(folder)") { () throws(Errno) in
       try Files.rename(draft.folder, to: folder)
       try Files.syncFolder(node.volumesPath)
@@ -93,9 +109,11 @@ struct LocalVolume {
     }
   }
 
-  private func fill(bytes: Int64) throws(HostFailure) {
+  private func fill(bytes: Int64, unlimitedReason: String?) throws(HostFailure) {
     try makeDataFolder()
-    if let obstacle = VolumeImage.obstacle { return try write(obstacle, to: reasonFile) }
+    if let reason = unlimitedReason ?? VolumeImage.obstacle {
+      return try write(reason, to: reasonFile)
+    }
     // In a plain directory a write to a full disk fails at once, instead of being lost later.
     if let refusal = try image.reserve(bytes: bytes) {
       try image.remove()

@@ -1,0 +1,122 @@
+import Base
+import EventLoop
+import HTTP
+import Linux
+import NodeAgentCore
+import Transport
+
+/// Serves `POST /volumes/<name>`, one request at a time. The response is a tar archive of a
+/// `VolumeSnapshot`, and its `keelson-volumes` header lists the volumes in the archive. Use it only
+/// on the loop's thread.
+final class VolumeDownloads {
+  private let server: HTTPServer
+  private let loop: EventLoop
+  private let logger: Logger
+  private let snapshot: VolumeSnapshot
+  /// It has one thread, so the steps of a download run in order.
+  private let worker: WorkerPool
+  private var download: Download?
+
+  private final class Download {
+    let id: HTTPStreamID
+    /// Nil while the volumes are being copied.
+    var stream: VolumeSnapshot.Stream?
+    var isWorking = true
+    var isCanceled = false
+    var stallTimer: LoopTimer?
+
+    init(_ id: HTTPStreamID) { self.id = id }
+  }
+
+  /// A client that has lost power must not block later backups.
+  private static let stallTimeout = Duration.seconds(120)
+
+  init(server: HTTPServer, node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {
+    self.server = server
+    self.loop = loop
+    self.logger = logger
+    snapshot = VolumeSnapshot(node: node)
+    worker = try WorkerPool(threads: 1)
+    if snapshot.exists { cleanUp { snapshot throws(HostFailure) in try snapshot.recover() } }
+  }
+
+  func begin(_ name: String, on id: HTTPStreamID) throws(StreamRefusal) {
+    guard download == nil else {
+      throw StreamRefusal(.tooManyRequests, "another backup is copying this node's volumes\n")
+    }
+    let download = Download(id)
+    self.download = download
+    loop.offload(to: worker) { [snapshot] in
+      Result { () throws(HostFailure) in try snapshot.take(of: name) }
+    } completion: { [self] result in
+      download.isWorking = false
+      switch result {
+      case .success(let stream):
+        download.stream = stream
+        let names = Bytes(stream.volumes.joined(separator: ","))
+        server.sendHead(
+          .ok, ["content-type": "application/x-tar", "keelson-volumes": names], on: id)
+        pump(id)
+      case .failure(let error):
+        self.download = nil
+        cleanUp { snapshot throws(HostFailure) in try snapshot.remove() }
+        server.respond(.internalServerError, text: error.message, on: id)
+      }
+    }
+  }
+
+  /// Sends the archive as fast as the client reads it.
+  func pump(_ id: HTTPStreamID) {
+    guard let download, download.id == id, !download.isWorking, let stream = download.stream else {
+      return
+    }
+    if let timer = download.stallTimer.take() { loop.cancel(timer) }
+    if download.isCanceled { return abort(stream, on: id) }
+    if server.isCongested(id) {
+      download.stallTimer = loop.schedule(after: Self.stallTimeout) { [self] in cancel(id) }
+      return
+    }
+    download.isWorking = true
+    loop.offload(to: worker) { [snapshot] in
+      Result { () throws(HostFailure) -> Bytes in
+        let part = try snapshot.read(stream)
+        if part.isEmpty { try snapshot.finish(stream, wasRead: true) }
+        return part
+      }
+    } completion: { [self] result in
+      download.isWorking = false
+      switch result {
+      case .success(let part):
+        if part.isEmpty { self.download = nil }
+        server.sendBody(part, isLast: part.isEmpty, on: id)
+        pump(id)
+      case .failure(let error):
+        logger.error("failed to send a copy of volumes", ["error": error.message])
+        self.download = nil
+        server.reset(id, .internalError)
+      }
+    }
+  }
+
+  func cancel(_ id: HTTPStreamID) {
+    guard download?.id == id else { return }
+    download?.isCanceled = true
+    pump(id)
+  }
+
+  private func abort(_ stream: VolumeSnapshot.Stream, on id: HTTPStreamID) {
+    download = nil
+    cleanUp { snapshot throws(HostFailure) in try snapshot.finish(stream, wasRead: false) }
+    server.reset(id, .internalError)
+  }
+
+  private func cleanUp(_ body: @escaping @Sendable (VolumeSnapshot) throws(HostFailure) -> Void) {
+    worker.run { [snapshot, logger] in
+      do throws(HostFailure) {
+        try body(snapshot)
+      } catch {
+        logger.warn("failed to clean up after a backup of volumes", ["error": error.message])
+      }
+    }
+  }
+}

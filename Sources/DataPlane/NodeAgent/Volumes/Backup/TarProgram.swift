@@ -1,0 +1,44 @@
+import Linux
+import NodeAgentCore
+
+/// The GNU tar command lines for copies of volumes. An archive has one `<name>/data` directory for
+/// each volume, with numeric owners, modes, links, extended attributes and holes.
+enum TarProgram {
+  private static let commonFlags = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
+
+  static func find(_ name: String = "tar", package: String = "tar") throws(HostFailure) -> String {
+    guard let path = Process.find(name, path: ProgramRun.searchPath) else {
+      throw HostFailure("\(name) is not installed on the node: install the \(package) package")
+    }
+    return path
+  }
+
+  /// Writes the archive to standard output.
+  static func create(_ tar: String, volumes: [String], in directory: String) -> ProcessSpecification
+  {
+    program(
+      tar,
+      ["--create", "--file=-", "--format=pax", "--sparse", "--directory", directory, "--"] + volumes
+    )
+  }
+
+  /// Extracts the `data` directory of one volume. `archive` must be an absolute path.
+  static func extract(
+    _ tar: String, volume: String, from archive: String, to directory: String
+  ) -> ProcessSpecification {
+    program(
+      tar,
+      [
+        "--extract", "--file", archive, "--same-owner", "--same-permissions",
+        "--warning=no-timestamp", "--strip-components=1", "--directory", directory, "--",
+        volume + "/data",
+      ])
+  }
+
+  private static func program(_ tar: String, _ arguments: [String]) -> ProcessSpecification {
+    var program = ProcessSpecification(tar, commonFlags + arguments)
+    // TAR_OPTIONS must not change the format.
+    program.environment = []
+    return program
+  }
+}

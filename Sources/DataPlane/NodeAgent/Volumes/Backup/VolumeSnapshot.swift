@@ -1,0 +1,145 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A temporary, crash-consistent copy of local volumes. Every call blocks.
+///
+///     snapshot/volumes/<name>/data   the copy of one volume
+///     snapshot/errors                the standard error of tar
+///
+/// The pods are frozen only for this local copy, so a slow client does not delay them.
+struct VolumeSnapshot: Sendable {
+  let node: NodeDirectory
+
+  private var path: String { node.path + "/snapshot" }
+  private var errorsFile: String { path + "/errors" }
+
+  var exists: Bool { Files.exists(path) }
+
+  /// A running tar process that writes the copies to a pipe.
+  final class Stream: Sendable {
+    let volumes: [String]
+    fileprivate let process: Process
+    fileprivate let output: FileDescriptor
+
+    fileprivate init(volumes: [String], process: Process, output: consuming FileDescriptor) {
+      self.volumes = volumes
+      self.process = process
+      self.output = output
+    }
+  }
+
+  /// Volumes that share pods, and those pods. They must be copied at the same point in time,
+  /// because a database can keep its tables on one volume and its log on another.
+  private struct Group {
+    var volumes: Set<String>
+    var pods: Set<PodFreezer> = []
+  }
+
+  /// Copies the volume, and the volumes that share a pod with it.
+  func take(of name: String) throws(HostFailure) -> Stream {
+    guard try node.volumes().contains(where: { $0.name == name }) else {
+      throw HostFailure("the volume's data is missing from \(node.volumesPath)")
+    }
+    let (cp, tar) = (try TarProgram.find("cp", package: "coreutils"), try TarProgram.find())
+    for _ in 0..<3 {
+      try remove()
+      let group = try group(of: name)
+      let volumes = group.volumes.sorted().map { LocalVolume($0, of: node) }
+      for volume in volumes { try volume.lend { () throws(HostFailure) in } }
+      try checkSpace(for: volumes)
+      var isConsistent = false
+      try PodFreezer.freezing(group.pods) { () throws(HostFailure) in
+        try copy(volumes, with: cp)
+        isConsistent = try self.group(of: name).pods.allSatisfy {
+          group.pods.contains($0) && $0.isStopped
+        }
+      }
+      if isConsistent { return try stream(volumes.map(\.name), with: tar) }
+    }
+    throw HostFailure("new pods started to use the volume during each of 3 attempts to copy it")
+  }
+
+  /// Returns the next part of the archive, or nothing at its end.
+  func read(_ stream: Stream) throws(HostFailure) -> Bytes {
+    try trying(to: "read the output of tar") { () throws(Errno) in try stream.output.read(64 << 10)
+    }
+  }
+
+  /// Removes the copies. Throws if the archive was read to its end and is incomplete.
+  func finish(_ stream: Stream, wasRead: Bool) throws(HostFailure) {
+    let exit = try trying(to: "wait for tar") { () throws(Errno) in
+      if !wasRead { try stream.process.signal(.kill) }
+      return try stream.process.wait()
+    }
+    let errors = Files.kernelText(errorsFile).prefix(300)
+    try remove()
+    if wasRead, exit != .exited(code: 0) { throw HostFailure("tar failed: \(errors)") }
+  }
+
+  func remove() throws(HostFailure) {
+    try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+  }
+
+  /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.
+  func recover() throws(HostFailure) {
+    for pod in try node.pods() where !volumes(of: pod).isEmpty { try PodFreezer(pod)?.thaw() }
+    try remove()
+  }
+
+  private func volumes(of pod: PodDirectory) -> Set<String> {
+    Set(VolumeDirectories(pod).hostPaths.compactMap { LocalVolume(serving: $0, of: node)?.name })
+  }
+
+  private func group(of name: String) throws(HostFailure) -> Group {
+    var group = Group(volumes: [name])
+    var users = try node.pods().map { (pod: $0, volumes: volumes(of: $0)) }
+    while let index = users.firstIndex(where: { !$0.volumes.isDisjoint(with: group.volumes) }) {
+      let user = users.remove(at: index)
+      group.volumes.formUnion(user.volumes)
+      if let freezer = try PodFreezer(user.pod) { group.pods.insert(freezer) }
+    }
+    return group
+  }
+
+  /// A copy that filled the disk would cause evictions.
+  private func checkSpace(for volumes: [LocalVolume]) throws(HostFailure) {
+    let disk = try trying(to: "create \(path)") { () throws(Errno) in
+      try Files.makeFolders(path)
+      return try Files.space(path)
+    }
+    let needed =
+      UInt64(DiskUse(of: volumes.map(\.data)).bytes) + min(disk.totalBytes / 10, 1 << 30)
+    guard disk.availableBytes < needed else { return }
+    throw HostFailure(
+      "not enough disk space for a temporary copy in \(path): "
+        + "the node needs \((needed >> 20) + 1) MiB of free space")
+  }
+
+  private func copy(_ volumes: [LocalVolume], with cp: String) throws(HostFailure) {
+    let deadline = Machine.now() + PodFreezer.durationMax
+    for volume in volumes {
+      let target = "\(path)/volumes/\(volume.name)"
+      try trying(to: "create \(target)") { () throws(Errno) in try Files.makeFolders(target) }
+      // With --archive alone, cp ignores extended attributes that it cannot copy.
+      let flags = ["--archive", "--preserve=xattr", "--reflink=auto", "--one-file-system"]
+      let run = try ProgramRun(
+        ProcessSpecification(cp, flags + [volume.data, target]), input: Bytes(),
+        patience: deadline - Machine.now())
+      guard run.hasSucceeded else { throw HostFailure("cp failed: \(run.complaint)") }
+    }
+  }
+
+  private func stream(_ names: [String], with tar: String) throws(HostFailure) -> Stream {
+    try trying(to: "run \(tar)") { () throws(Errno) in
+      let pipe = try Pipe()
+      let errors = try Files.open(errorsFile, [.write, .create, .truncate])
+      defer { extendLifetime(errors) }
+      var program = TarProgram.create(tar, volumes: names, in: path + "/volumes")
+      program.descriptors = [nil, pipe.writer.rawValue, errors.rawValue]
+      program.deathSignal = .kill
+      let process = try Process.spawn(program)
+      return Stream(volumes: names, process: process, output: pipe.takeReader())
+    }
+  }
+}
