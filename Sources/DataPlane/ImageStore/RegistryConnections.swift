@@ -1,51 +1,62 @@
-import Base
+public import Base
 import Crypto
-import HTTP
-import ImageStoreCore
-import Transport
+public import HTTP
+public import ImageStoreCore
+public import Transport
 
-/// The connections of one pull from one endpoint, direct or through a proxy. Several threads may
-/// send requests at once, and each request reuses an idle connection if there is one.
-final class RegistryConnections: Sendable {
-  private let endpoint: RegistryEndpoint
-  private let settings: RegistrySettings
+/// The connections to a registry or an object storage service, direct or through a proxy. Several
+/// threads may send requests at once, and each request reuses an idle connection if there is one.
+public final class RegistryConnections: Sendable {
+  private let timeout: Duration
+  private let trust: Trust
   private let idle = Guarded<[(origin: String, connection: BlockingHTTPConnection)]>([])
   /// Loading the system's CA certificates takes longer than fetching a small layer.
-  private let contexts = Guarded<[RegistrySettings.TLS: TLSContext]>([:])
+  private let contexts = Guarded<[RegistrySettings.TLS?: TLSContext]>([:])
+
+  /// The source of the TLS settings.
+  private enum Trust {
+    case registry(RegistryEndpoint, RegistrySettings)
+    case file(String?)
+  }
 
   /// A response whose body can be read from `connection`.
-  struct Response {
-    let status: StatusCode
-    let fields: HeaderFields
-    let connection: BlockingHTTPConnection
+  public struct Response {
+    public let status: StatusCode
+    public let fields: HeaderFields
+    public let connection: BlockingHTTPConnection
   }
 
   /// The proxy did not forward the request.
-  struct ProxyRefusal: Error {
-    let status: StatusCode
+  public struct ProxyRefusal: Error {
+    public let status: StatusCode
   }
 
   /// Redirects can name any number of hosts.
   private static let idleCountMax = 16
 
   init(to endpoint: RegistryEndpoint, settings: RegistrySettings) {
-    self.endpoint = endpoint
-    self.settings = settings
+    timeout = settings.stallTimeout
+    trust = .registry(endpoint, settings)
+  }
+
+  /// Trusts the system's CAs and those in `trustedFile`. `timeout` limits each wait for data.
+  public init(trustedFile: String?, timeout: Duration) {
+    self.timeout = timeout
+    trust = .file(trustedFile)
   }
 
   /// Sends a request and passes the response to `read`. The connection is reused if `read`
   /// consumes the whole body.
-  func send<Value>(
-    _ request: RegistryFetch.Request, through proxy: ProxySettings.Proxy?,
-    read: (Response) throws -> Value
+  public func send<Value>(
+    _ method: Bytes, _ url: URL, fields: HeaderFields, body: Bytes,
+    through proxy: ProxySettings.Proxy?, read: (Response) throws -> Value
   ) throws -> Value {
-    let url = request.url
     let origin = "\(url.scheme)://\(url.authority)"
     // A proxy forwards plain HTTP itself, and needs the absolute URL (RFC 9112 §3.2.2).
     let forwarder = url.scheme == "http" ? proxy : nil
     let message = Self.message(
-      request.method, (forwarder == nil ? "" : origin) + url.target, host: url.authority,
-      fields: request.fields, body: request.body, proxy: forwarder)
+      method, (forwarder == nil ? "" : origin) + url.target, host: url.authority,
+      fields: fields, body: body, proxy: forwarder)
     let response =
       try sendOverIdleConnection(message, to: origin)
       ?? Self.send(message, over: connect(to: url, through: proxy))
@@ -80,7 +91,7 @@ final class RegistryConnections: Sendable {
   private func connect(
     to url: URL, through proxy: ProxySettings.Proxy?
   ) throws -> BlockingHTTPConnection {
-    let (tls, timeout) = (try context(for: url), settings.stallTimeout)
+    let tls = try context(for: url)
     guard let proxy else { return try BlockingHTTPConnection(to: url, tls: tls, timeout: timeout) }
     let connection = try BlockingHTTPConnection(to: proxy.url, tls: nil, timeout: timeout)
     guard let tls else { return connection }
@@ -113,12 +124,19 @@ final class RegistryConnections: Sendable {
 
   private func context(for url: URL) throws(ImageError) -> TLSContext? {
     guard url.scheme == "https" else { return nil }
-    let server = settings.tls(for: url, from: endpoint)
+    let server: RegistrySettings.TLS?
+    let trustedFile: String?
+    switch trust {
+    case .registry(let endpoint, let settings):
+      server = settings.tls(for: url, from: endpoint)
+      trustedFile = server?.trustedFile
+    case .file(let path): (server, trustedFile) = (nil, path)
+    }
     if let known = contexts.with({ $0[server] }) { return known }
-    var tls = TLSSettings.client(trustedFile: server.trustedFile, protocols: ["http/1.1"])
-    tls.includesSystemRoots = server.includesSystemRoots
-    if server.skipsVerification { tls.verification = .none }
-    if let certificate = server.certificateFile, let key = server.keyFile {
+    var tls = TLSSettings.client(trustedFile: trustedFile, protocols: ["http/1.1"])
+    tls.includesSystemRoots = server?.includesSystemRoots ?? true
+    if server?.skipsVerification == true { tls.verification = .none }
+    if let certificate = server?.certificateFile, let key = server?.keyFile {
       tls.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     }
     do throws(CryptoError) {

@@ -82,7 +82,9 @@ final class RegistrySession: Sendable {
     let subject = fetch.subject + (proxy.map { " through \($0)" } ?? "")
     let failure: (error: ImageError, isTemporary: Bool)
     do {
-      return try connections.send(request, through: proxy) { response -> Step in
+      return try connections.send(
+        request.method, request.url, fields: request.fields, body: request.body, through: proxy
+      ) { response -> Step in
         let (status, fields) = (response.status, response.fields)
         guard let offset = fetch.contentOffset(status, fields) else {
           let body = try Self.body(from: response.connection)
