@@ -11,7 +11,7 @@ final class BackupArchive {
     var sizeBytes: UInt64 = 0
   }
 
-  let name: String
+  var name: String
   let sizeBytes: UInt64
   let manifest: BackupManifest
   let entries: [Entry]
@@ -24,7 +24,9 @@ final class BackupArchive {
   var isEncrypted: Bool { reader.makeKey != nil }
 
   /// Reads and verifies the whole file. Prints the progress if `steps` is given.
-  convenience init(path: String, passphrase: BackupPassphrase?, steps: Steps?) throws {
+  convenience init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: Steps?)
+    throws
+  {
     var keys: [BackupKeyParameters: SymmetricKey] = [:]
     let makeKey = passphrase.map { passphrase in
       { (parameters: BackupKeyParameters) in
@@ -33,7 +35,7 @@ final class BackupArchive {
         return key
       }
     }
-    try self.init(path: path, name: path, makeKey: makeKey, steps: steps)
+    try self.init(path: path, name: name ?? path, makeKey: makeKey, steps: steps)
   }
 
   init(

@@ -9,30 +9,39 @@ extension Command {
     "backup", summary: "Back up the cluster's store, keys and settings to one file.",
     operands: .files
   ) {
-    var flags = FlagSet.ofCluster("keelson backup", operands: "[FILE]")
+    var flags = FlagSet.ofCluster("keelson backup", operands: "[FILE | s3://BUCKET/KEY]")
     flags.declare(
       "passphrase-file", .text,
       help: "file with a passphrase or a random key with which the backup is encrypted")
     flags.declare("overwrite", .boolean, help: "replace FILE if it exists")
     flags.declare(
       "verify", .boolean, help: "verify and describe the backup in FILE instead of writing one")
+    flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
+    S3Flags.declare(in: &flags)
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
         guard values.operands.count <= 1 else { throw BadFlag("expected at most one file") }
-        let (steps, passphrase) = (Steps(), try values.backupPassphrase())
+        let steps = Steps()
         if values.boolean("verify") {
           guard let path = values.operands.first else { throw BadFlag("--verify: expected a file") }
-          say(try BackupArchive(path: path, passphrase: passphrase, steps: steps).summary)
+          say(try BackupArchive.open(path, values: values, steps: steps).summary)
           return 0
         }
         let directory = try ClusterDirectory(clusterPath(values))
-        let backup = ClusterBackup(
+        let (passphrase, volumes) = (try values.backupPassphrase(), values.boolean("volumes"))
+        var backup = ClusterBackup(
           plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
           passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
-        let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
-        let archive = try await backup.write(to: path)
+        backup.keepsReserve = volumes
+        let archive: BackupArchive
+        if let s3 = try S3Backup(values.operands.first, values: values) {
+          archive = try await s3.write(backup, includingVolumes: volumes)
+        } else {
+          let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
+          archive = try await backup.write(to: path, includingVolumes: volumes)
+        }
         steps.heading(archive.summary)
         await backup.recordManual(archive)
         return 0

@@ -6,9 +6,13 @@ import Linux
 
 /// The secret that encrypts a backup archive.
 struct BackupPassphrase: Sendable {
-  private let secret: Bytes
+  let secret: Bytes
 
   private static let bytesMax = 4096
+
+  init(secret: Bytes) {
+    self.secret = secret
+  }
 
   /// Reads a passphrase or a random key. A final line ending is not part of the secret.
   init(file path: String) throws {

@@ -13,6 +13,8 @@ final class BackupWriter {
   private let steps: Steps?
   private var encoder: BackupEncoder
   private var progress: BackupProgress
+  /// Whether a write fails if it would use the `BackupReserve`.
+  var keepsReserve = false
 
   /// The suffix of an archive that is being written, or whose writer was killed.
   static let partialSuffix = ".partial"
@@ -77,7 +79,10 @@ final class BackupWriter {
   }
 
   private func flush() throws {
-    for piece in encoder.takeOutput() { try writing { () throws(Errno) in try file.write(piece) } }
+    for piece in encoder.takeOutput() {
+      if keepsReserve { try BackupReserve.check(writing: piece.count, to: Files.folder(of: path)) }
+      try writing { () throws(Errno) in try file.write(piece) }
+    }
   }
 
   private func writing(_ body: () throws(Errno) -> Void) throws {

@@ -17,6 +17,8 @@ struct ClusterBackup {
   var overwrites = false
   /// Prints the progress, if set.
   var steps: Steps?
+  /// Whether the backup fails instead of using the `BackupReserve`.
+  var keepsReserve = false
 
   private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
 
@@ -34,8 +36,10 @@ struct ClusterBackup {
       revision: revision)
     let writer = try BackupWriter(
       path: path, manifest: manifest, passphrase: passphrase, steps: steps)
+    writer.keepsReserve = keepsReserve
+    try writer.begin(BackupFormat.snapshotPath)
     let store = HostStore(try access.client([endpoint]))
-    try await store.closing { try await writeSnapshot(from: store.client, to: writer) }
+    try await store.closing { try await Self.readSnapshot(from: store.client, write: writer.write) }
     steps?.done("store", "saved revision \(revision) from \(endpoint)")
     // The files are read second, so that the host history includes every host in the snapshot.
     for (name, contents) in try directory.withFilesLocked(clusterFiles) {
@@ -71,13 +75,12 @@ struct ClusterBackup {
     return (newest.endpoint, newest.response.header?.revision ?? 0)
   }
 
-  private func writeSnapshot(from client: StoreClient, to writer: BackupWriter) async throws {
+  static func readSnapshot(from client: StoreClient, write: (Bytes) throws -> Void) async throws {
     let (snapshot, digest) = (client.backup(), Digest(.sha256))
-    try writer.begin(BackupFormat.snapshotPath)
     // The checksum is the last message, so a message is hashed only when another one follows.
     var last = Bytes()
     while let piece = try await snapshot.next() {
-      try writer.write(piece)
+      try write(piece)
       digest.update(last)
       last = piece
     }

@@ -120,7 +120,10 @@ struct ClusterStop {
     // The user has prepared such a place, and the next `up` needs it.
     let isPrepared =
       try Mounts.isMountPoint(folder.path) || Files.status(given, followLinks: false).kind == .link
-    let kept = Set(plan.sharesFolder ? try folder.foreignPaths() : [])
+    var kept = Set(plan.sharesFolder ? try folder.foreignPaths() : [])
+    if folder.keepsBackupsInPurge(isForced: keepsData || plan.sharesFolder, steps: steps) {
+      kept.insert(folder.backups)
+    }
     for node in plan.nodes {
       do throws(HostFailure) {
         try NodeDirectory(folder.node(node)).removeContainerLogs()

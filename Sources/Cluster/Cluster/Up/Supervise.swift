@@ -18,6 +18,7 @@ final class Supervise {
   private let lock: FileDescriptor
   private let certificates: CertificateWatch
   private let firewall: FirewallMonitor
+  private let backups: BackupTimer
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private var processes: [String: Supervised] = [:]
@@ -64,6 +65,7 @@ final class Supervise {
     self.logger = logger
     certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: folder, logger: logger)
+    backups = BackupTimer(directory: folder, loop: loop, logger: logger)
     do throws(Errno) {
       try Files.makeFolders(folder.logs)
       lock = try Files.open(folder.superviseLock, [.write, .create], mode: 0o600)
@@ -103,6 +105,7 @@ final class Supervise {
           self?.readAgain()
         }
         self?.startSuccessors()
+        if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.check() }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
           self?.firewall.check()
           self?.updatePodRoutes()

@@ -18,6 +18,7 @@ struct Upgrade {
   /// Processes that started earlier, in clock ticks after boot, are replaced even if up to date.
   var earliestStartTicks: UInt64 = 0
   var steps = Steps()
+  var skipsBackup = false
 
   /// A process that has to be replaced, usually because its program or flags differ from its row
   /// in the process table.
@@ -122,6 +123,9 @@ struct Upgrade {
     let changes = try outdated()
     try await check(changes)
     guard !changes.isEmpty else { return 0 }
+    if !skipsBackup {
+      try await PreUpgradeBackup(plan: plan, directory: folder, loop: loop, steps: steps).take()
+    }
     try savePreviousVersion(changes)
     try await start.prepareCertificates(plan, isNew: false)
     try await replaceInOrder(changes, start)

@@ -40,11 +40,13 @@ extension Command {
     flags.declare(
       "force", .boolean,
       help: "upgrade even if a store member is down or the version skew is unsupported")
+    flags.declare("skip-backup", .boolean, help: "do not take a backup before the upgrade")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       let upgrade = Upgrade(
-        plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"))
+        plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
+        skipsBackup: values.boolean("skip-backup"))
       let count = try await upgrade.apply()
       say(
         count == 0

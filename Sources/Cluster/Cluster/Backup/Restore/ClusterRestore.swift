@@ -14,6 +14,8 @@ struct ClusterRestore {
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
+  /// Whether volumes are restored afterward, which requires a node on this host.
+  var requiresNode = false
   /// The disk space that `restoreEntries` needs in the cluster directory.
   var extraBytes: UInt64 = 0
   /// Restores further entries with `BackupArchive.read`. It runs while the cluster is stopped and
@@ -43,6 +45,7 @@ struct ClusterRestore {
     let target = try RestoreTarget(
       archive, present: present, isNewHost: observed.isNewHost, values: values,
       directory: directory)
+    if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
     let store = RestoredStore(
       archive: archive, plan: target.plan, directory: directory, steps: steps)
     observed.isMultiHost = target.hosts != nil

@@ -8,7 +8,7 @@ extension Command {
     "restore", summary: "Restore a cluster from a backup, on this host or a new one.",
     operands: .files
   ) {
-    var flags = FlagSet.ofCluster("keelson restore", operands: "FILE")
+    var flags = FlagSet.ofCluster("keelson restore", operands: "FILE | s3://BUCKET/KEY")
     flags.declare(
       "passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
     flags.declare(
@@ -30,6 +30,8 @@ extension Command {
       "api-address", .text,
       help: "virtual IP for the API server on a new host, or \"none\" (default: the old one, if it "
         + "is in this host's subnet)")
+    VolumeRestore.declareFlags(in: &flags)
+    S3Flags.declare(in: &flags)
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -37,16 +39,22 @@ extension Command {
         guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
         let steps = Steps()
         let directory = try ClusterDirectory(clusterPath(values))
-        let archive = try BackupArchive(
-          path: values.operands[0], passphrase: try values.backupPassphrase(), steps: steps)
+        let archive = try BackupArchive.open(values.operands[0], values: values, steps: steps)
         steps.done(
           "backup",
           "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
-        let restore = ClusterRestore(
+        let volumes = try VolumeRestore.index(of: archive, ifSelectedBy: values)
+        var restore = ClusterRestore(
           archive: archive, values: values, directory: directory, loop: loop, steps: steps)
-        let target = try await restore.run()
+        restore.requiresNode = volumes?.volumes.isEmpty == false
+        let target = values.boolean("volumes-only") ? nil : try await restore.run()
+        if let volumes {
+          let plan = try ClusterPlan.existing(in: directory)
+          try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
+            .run(volumes, from: archive)
+        }
         steps.heading("Restored in \(seconds(steps.elapsed)) s.")
-        for line in target.nextSteps(archive, in: directory) { say(line) }
+        for line in target?.nextSteps(archive, in: directory) ?? [] { say(line) }
         return 0
       }
     }

@@ -1,0 +1,102 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// The backup at an `s3://` URL, for `keelson backup` and `keelson restore`.
+struct S3Backup {
+  private let location: S3Location
+  private let client: S3Client
+
+  /// Returns nil if the argument is not an `s3://` URL.
+  init?(_ argument: String?, values: FlagValues) throws {
+    guard let location = try argument.flatMap(S3Flags.location) else {
+      if let flag = S3Flags.names.first(where: { values.source(of: $0) == .commandLine }) {
+        throw BadFlag("--\(flag) requires a URL such as s3://BUCKET/KEY")
+      }
+      return nil
+    }
+    self.location = location
+    client = try S3Client(S3Flags.access(values))
+  }
+
+  /// Writes the archive to a temporary file, and uploads it. A prefix gets a name with the time.
+  func write(_ backup: ClusterBackup, includingVolumes: Bool) async throws -> BackupArchive {
+    let format: BackupSeries.Format = backup.passphrase == nil ? .archive : .encryptedArchive
+    let name = "keelson-\(Machine.wallTime().basicFormat)\(format.rawValue)"
+    let target = location.isPrefix ? location.appending(name) : location
+    // This also rejects wrong settings before any pod is frozen.
+    if !backup.overwrites, try client.list(target).contains(where: { $0.key == target.key }) {
+      throw CommandError(
+        "cannot create the backup \(target): the object already exists",
+        advice: "choose another key, or use --overwrite")
+    }
+    let staging = backup.directory.run + "/backup-upload"
+    let lock = try Files.open(staging + ".lock", [.write, .create])
+    try lock.lock()
+    defer { extendLifetime(lock) }
+    try Files.removeTree(staging)
+    try Files.makeFolders(staging)
+    // The next upload removes the file if this fails.
+    defer { try? Files.removeTree(staging) }
+    var backup = backup
+    backup.keepsReserve = true
+    let archive = try await backup.write(
+      to: "\(staging)/\(name)", includingVolumes: includingVolumes)
+    try client.upload("\(staging)/\(name)", to: target, steps: backup.steps)
+    archive.name = target.description
+    return archive
+  }
+
+  /// Downloads and verifies the backup. A prefix selects the newest backup below it.
+  func read(passphrase: BackupPassphrase?, steps: Steps) throws -> BackupArchive {
+    let source = location.isPrefix ? try newest() : location
+    let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
+    let file = try Self.temporaryFile(in: parent)
+    defer { extendLifetime(file) }
+    try client.download(source, to: file.procPath, in: parent, steps: steps)
+    steps.done("s3", "downloaded \(source)")
+    return try BackupArchive(
+      path: file.procPath, name: source.description, passphrase: passphrase, steps: steps)
+  }
+
+  /// A file without a name disappears with this process, and so do the keys in it.
+  private static func temporaryFile(in directory: String) throws -> FileDescriptor {
+    let path = "\(directory)/keelson-\(Hex.encode(SecureRandom.bytes(8)))"
+    do throws(Errno) {
+      let file = try Files.open(path, [.write, .create, .exclusive])
+      try Files.remove(path)
+      return file
+    } catch {
+      throw CommandError(
+        "cannot create a temporary file in \(directory): \(error)",
+        advice: "set TMPDIR to another directory")
+    }
+  }
+
+  /// The server's clock decides, because the clocks of the hosts can differ.
+  private func newest() throws -> S3Location {
+    let formats = [BackupSeries.Format.archive, .encryptedArchive]
+    let backups = try client.list(location).filter { object in
+      formats.contains { object.key.hasSuffix(bytes: $0.rawValue) }
+    }
+    guard let newest = backups.max(by: { ($0.modified, $0.key) < ($1.modified, $1.key) }) else {
+      throw CommandError(
+        "cannot find a backup in \(location): no object's name ends with .tar or .tar.enc",
+        advice: "check the prefix with 'keelson backups list \(location)'")
+    }
+    var found = location
+    found.key = newest.key
+    return found
+  }
+}
+
+extension BackupArchive {
+  /// Reads and verifies the backup that a command's argument names: a file or an `s3://` URL.
+  static func open(_ argument: String, values: FlagValues, steps: Steps) throws -> BackupArchive {
+    let passphrase = try values.backupPassphrase()
+    return try S3Backup(argument, values: values)?.read(passphrase: passphrase, steps: steps)
+      ?? BackupArchive(path: argument, passphrase: passphrase, steps: steps)
+  }
+}

@@ -1,0 +1,165 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import ImageStore
+import ImageStoreCore
+import Linux
+import Transport
+
+/// Sends signed requests to S3-compatible storage, and retries them after temporary failures. Every
+/// call blocks.
+struct S3Client {
+  private let access: S3Access
+  private let connections: RegistryConnections
+  private let proxies = ProxySettings(environment: Machine.environmentValue)
+  private let authority: MemoryFile?
+
+  /// An error response of the server.
+  struct Rejection: Error {
+    let status: Int
+    let document: S3Document
+
+    var isTemporary: Bool {
+      [408, 429, 500, 502, 503, 504].contains(status)
+        || ["RequestTimeout", "InternalError", "SlowDown"].contains(document["Code"])
+    }
+  }
+
+  /// OpenSSL reads trusted certificates only from a file.
+  private final class MemoryFile {
+    let descriptor: FileDescriptor
+
+    init(_ contents: String) throws(Errno) {
+      descriptor = try Files.seal(Bytes(contents), named: "s3-ca")
+    }
+  }
+
+  private static let attemptsMax = 5
+  private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))
+  /// It also limits the time for sending one part.
+  private static let timeout = Duration.seconds(120)
+  private static let documentBytesMax = 16 << 20
+
+  init(_ access: S3Access) throws {
+    self.access = access
+    authority = try access.certificateAuthority.map(MemoryFile.init)
+    connections = RegistryConnections(
+      trustedFile: authority.map { $0.descriptor.procPath }, timeout: Self.timeout)
+  }
+
+  /// Passes a successful response to `read`, which runs again if the request is retried.
+  func send<Value>(
+    _ request: S3Request, read: (RegistryConnections.Response) throws -> Value
+  ) throws -> Value {
+    var random = PRNG(seed: Machine.randomWord())
+    var failures = 0
+    while true {
+      do {
+        return try sendOnce(request, read: read)
+      } catch {
+        failures += 1
+        guard failures < Self.attemptsMax, Self.isTemporary(error) else { throw error }
+        let delay = Self.backoff.delay(afterFailures: failures, random: &random)
+        _ = try EventLoop().run(atMost: delay) { false }
+      }
+    }
+  }
+
+  /// Returns the response's header fields and body.
+  @discardableResult
+  func send(_ request: S3Request) throws -> (fields: HeaderFields, body: Bytes) {
+    try send(request) { response in
+      let body = try Self.body(of: response)
+      // CompleteMultipartUpload can fail after it has sent the status 200.
+      if let error = S3Document(body).elements("Error").first {
+        throw Rejection(status: Int(response.status.rawValue), document: error)
+      }
+      return (response.fields, body)
+    }
+  }
+
+  /// Runs `body`, and converts its errors to a message that names the operation and the fix.
+  func explaining<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
+    let subject = "cannot \(operation) (endpoint \(access.endpoint))"
+    do {
+      return try body()
+    } catch let error as CommandError {
+      throw error
+    } catch let error as Rejection {
+      // Some messages repeat the access key ID, and nodes can read the errors of scheduled backups.
+      let detail = [error.document["Code"], error.document["Message"]].compactMap(\.self)
+        .joined(separator: ": ").replacing(bytes: access.accessKeyID, with: "ACCESS_KEY_ID")
+      throw CommandError(
+        "\(subject): HTTP \(error.status) \(detail.filter { !$0.isNewline }.prefix(300))",
+        advice: Self.advice(for: error))
+    } catch let error as RegistryConnections.ProxyRefusal {
+      throw CommandError("\(subject): the proxy responded with HTTP \(error.status.rawValue)")
+    } catch let error as HTTPClientError {
+      throw CommandError(
+        "\(subject): \(error)", advice: "check --s3-endpoint, and --s3-ca-file for a private CA")
+    } catch {
+      throw CommandError("\(subject): \(error)")
+    }
+  }
+
+  private func sendOnce<Value>(
+    _ request: S3Request, read: (RegistryConnections.Response) throws -> Value
+  ) throws -> Value {
+    let url = try URL(access.endpoint + request.target)
+    let signed = request.signedFields(host: url.authority, access: access, now: Machine.wallTime())
+    {
+      Digest.hash($0, .sha256)
+    }
+    var fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
+    for field in signed { fields.append(Bytes(field.name), Bytes(field.value)) }
+    return try connections.send(
+      Bytes(request.method), url, fields: fields, body: request.body,
+      through: try proxies.proxy(for: url)
+    ) { response in
+      let status = Int(response.status.rawValue)
+      guard (200..<300).contains(status) else {
+        throw Rejection(status: status, document: S3Document(try Self.body(of: response)))
+      }
+      return try read(response)
+    }
+  }
+
+  private static func body(of response: RegistryConnections.Response) throws -> Bytes {
+    var body = ByteBuffer()
+    while let part = try response.connection.read() {
+      guard body.count < documentBytesMax else {
+        throw HTTPClientError.bodyTooLarge(bytesMax: documentBytesMax)
+      }
+      body.write(part)
+    }
+    return body.take()
+  }
+
+  private static func isTemporary(_ error: any Error) -> Bool {
+    if let refusal = error as? RegistryConnections.ProxyRefusal {
+      return (502...504).contains(refusal.status.rawValue)
+    }
+    switch error as? HTTPClientError {
+    case .cutShort, .timedOut, .unreachable: return true
+    default: return (error as? Rejection)?.isTemporary ?? false
+    }
+  }
+
+  private static func advice(for error: Rejection) -> String {
+    switch error.document["Code"] {
+    case "InvalidAccessKeyId", "SignatureDoesNotMatch":
+      "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+    case "ExpiredToken", "InvalidToken": "renew the credentials and AWS_SESSION_TOKEN"
+    case "AccessDenied": "allow these credentials to list, read, write and delete the objects"
+    case "NoSuchBucket": "create the bucket, or correct its name"
+    case "NoSuchKey": "to use the newest backup below a prefix, end the URL with a slash"
+    case "RequestTimeTooSkewed": "synchronize this host's clock"
+    case "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect":
+      "set --s3-region to the bucket's region"
+    default: ""
+    }
+  }
+}

@@ -1,0 +1,88 @@
+import Base
+import ClusterCore
+import CommandKit
+import HTTP
+import Linux
+
+/// The flags and AWS environment variables that select an S3 server. Credentials come only from the
+/// environment, because other users can read a command line.
+enum S3Flags {
+  static let names = ["s3-endpoint", "s3-region", "s3-ca-file"]
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "s3-endpoint", .text,
+      help: "URL of the S3-compatible server (default $AWS_ENDPOINT_URL, or else Amazon S3)")
+    flags.declare(
+      "s3-region", .text, help: "region of the S3 bucket (default $AWS_REGION, or else us-east-1)")
+    flags.declare(
+      "s3-ca-file", .text,
+      help: "PEM CA bundle for verifying the S3 server (default $AWS_CA_BUNDLE)")
+  }
+
+  /// Returns nil if the argument is not an `s3://` URL.
+  static func location(_ argument: String) throws -> S3Location? {
+    guard argument.hasPrefix(bytes: S3Location.scheme) else { return nil }
+    guard let location = S3Location(argument) else {
+      throw BadFlag(
+        "invalid S3 URL \"\(argument)\": expected s3://BUCKET/KEY, "
+          + "without empty, '.' or '..' path segments")
+    }
+    return location
+  }
+
+  static func access(_ values: FlagValues) throws -> S3Access {
+    guard let id = variable("AWS_ACCESS_KEY_ID"), let secret = variable("AWS_SECRET_ACCESS_KEY")
+    else {
+      throw CommandError(
+        "cannot access S3: the credentials are missing",
+        advice: "set the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+    }
+    let token = variable("AWS_SESSION_TOKEN")
+    guard [id, token ?? ""].allSatisfy({ $0.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F } }) else {
+      throw BadFlag(
+        "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN must be printable ASCII without spaces")
+    }
+    let region =
+      values.givenText("s3-region") ?? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
+    guard region.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) })
+    else { throw BadFlag("--s3-region: expected a region name, such as us-east-1") }
+    let given =
+      values.givenText("s3-endpoint") ?? variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
+    var access = S3Access(
+      endpoint: try endpoint(given ?? "s3.\(region).amazonaws.com"), region: region,
+      accessKeyID: id, secretAccessKey: secret)
+    access.sessionToken = token
+    access.certificateAuthority = try (values.givenText("s3-ca-file") ?? variable("AWS_CA_BUNDLE"))
+      .map(certificates)
+    return access
+  }
+
+  /// Without a scheme, the endpoint uses HTTPS.
+  private static func endpoint(_ given: String) throws -> String {
+    guard let url = try? URL(given.contains(bytes: "://") ? given : "https://" + given),
+      ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
+    else {
+      throw BadFlag("--s3-endpoint: expected a URL without a path, such as https://HOST:9000")
+    }
+    return "\(url.scheme)://\(url.authority)"
+  }
+
+  private static func certificates(in path: String) throws -> String {
+    let contents: String
+    do throws(Errno) {
+      contents = try Files.read(path).text
+    } catch {
+      throw CommandError("cannot read the S3 CA bundle \(path): \(error)")
+    }
+    guard contents.contains(bytes: "-----BEGIN CERTIFICATE-----") else {
+      throw CommandError("the S3 CA bundle \(path) contains no PEM certificate")
+    }
+    return contents
+  }
+
+  /// Returns the first of the variables that is set and not empty.
+  private static func variable(_ names: String...) -> String? {
+    names.compactMap(Machine.environmentValue).first { !$0.isEmpty }
+  }
+}

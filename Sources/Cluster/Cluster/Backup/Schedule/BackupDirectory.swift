@@ -1,0 +1,88 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import Linux
+
+/// The directory in which a host keeps one series of automatic backups.
+struct BackupDirectory {
+  let path: String
+  let series: BackupSeries
+
+  /// Creates the directory, and removes the series' incomplete files. The caller must have a lock
+  /// that excludes other writers of the series.
+  init(_ path: String, series: BackupSeries) throws {
+    self.path = path
+    self.series = series
+    do throws(Errno) {
+      try Files.makeFolders(path)
+      for name in try Files.list(path)
+      where name.hasPrefix(bytes: series.prefix)
+        && name.hasSuffix(bytes: BackupWriter.partialSuffix)
+      {
+        try Files.remove("\(path)/\(name)")
+      }
+    } catch {
+      throw CommandError("cannot use the backup directory \(path): \(error)")
+    }
+  }
+
+  /// Returns the path for a new backup. Names have a resolution of one second.
+  func unusedPath(_ format: BackupSeries.Format, loop: EventLoop) async throws -> String {
+    while true {
+      let file = "\(path)/\(series.name(at: Machine.wallTime(), format))"
+      guard Files.exists(file) else { return file }
+      try await loop.sleep(for: .milliseconds(250))
+    }
+  }
+
+  /// Deletes the backups that have expired, after the one at `newest` was verified.
+  func prune(after newest: String, retention: Int) throws {
+    do throws(Errno) {
+      let names = try Files.list(path)
+      for name in series.expired(among: names, newest: Self.name(of: newest), retention: retention)
+      {
+        try Files.remove("\(path)/\(name)")
+      }
+    } catch {
+      throw CommandError("cannot delete expired backups in \(path): \(error)")
+    }
+  }
+
+  static func name(of path: String) -> String {
+    path.split(atLast: "/").map { String($0.after) } ?? path
+  }
+}
+
+extension ClusterDirectory {
+  /// The default directory for automatic backups. It counts among `foreignPaths`, so that a purge
+  /// keeps it if it is older than the cluster.
+  var backups: String { path + "/backups" }
+
+  /// Decides whether a purge keeps the backups, and prints the result. `isForced` keeps them in any
+  /// case. Otherwise, a user at a terminal is asked.
+  func keepsBackupsInPurge(isForced: Bool, steps: Steps) -> Bool {
+    guard let names = try? Files.list(backups), !names.isEmpty else { return false }
+    var isKept = isForced
+    if !isKept, StandardStream.input.isTerminal, StandardStream.output.isTerminal {
+      say("Also delete the backups in \(backups)? [y/N] ", terminator: "")
+      isKept = !["y", "yes"].contains(readLine()?.lowercased())
+    }
+    steps.done(isKept ? "backups kept" : "backups deleted", backups)
+    return isKept
+  }
+}
+
+extension BackupSettings {
+  var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
+}
+
+extension ClusterPlan {
+  var backupHost: String { membership?.host.name ?? BackupRecord.singleHost }
+
+  func backupSeries(_ kind: BackupSeries.Kind) -> BackupSeries {
+    let id = Hex.encode(Digest.hash(Bytes(token), .sha256).prefix(4))
+    return BackupSeries(kind, host: backupHost, clusterID: id)
+  }
+}

@@ -1,0 +1,57 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+
+/// The table of `keelson backups list`.
+struct BackupList {
+  private var entries: [(location: String, sizeBytes: UInt64, modified: WallTime)] = []
+  private var isComplete = false
+
+  /// Adds this host's files, and the objects of all hosts in S3. The default directory is listed
+  /// even if the cluster is down or has been removed.
+  mutating func addAll(of directory: ClusterDirectory, loop: EventLoop) async throws {
+    try add(directory: directory.backups)
+    if let plan = try ClusterPlan.read(directory), plan.roles.isServer {
+      let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
+      if let failure = backup.savedSchedule().record.lastFailure, !backup.isRunning {
+        complain("Warning: the last backup failed at \(failure.time.rfc3339): \(failure.message)")
+      }
+      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      let settings = try await StoredBackupSettings(from: access).settings
+      if let path = settings.directory { try add(directory: path) }
+      if let s3 = settings.s3 { try add(s3.location, access: s3.access) }
+    }
+    isComplete = true
+  }
+
+  mutating func add(_ location: S3Location, access: S3Access) throws {
+    for object in try S3Client(access).list(location.appending("")) {
+      var found = location
+      found.key = object.key
+      if !found.isPrefix { entries.append(("\(found)", UInt64(object.sizeBytes), object.modified)) }
+    }
+    isComplete = true
+  }
+
+  func show() {
+    guard !entries.isEmpty else { return isComplete ? complain("No backups found.") : () }
+    let rows = entries.sorted { ($0.modified, $0.location) < ($1.modified, $1.location) }.map {
+      [$0.modified.rfc3339, mebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
+    }
+    say(TextTable.kubectl.text([["CREATED", "SIZE", "LOCATION"]] + rows), terminator: "")
+  }
+
+  private mutating func add(directory: String) throws {
+    guard Files.exists(directory) else { return }
+    for name in try Files.list(directory) where !name.hasSuffix(bytes: BackupWriter.partialSuffix) {
+      // Retention may delete the file at any time.
+      guard let status = try? Files.status("\(directory)/\(name)"), status.kind == .file else {
+        continue
+      }
+      let modified = WallTime(milliseconds: status.modifiedNanoseconds / 1_000_000)
+      entries.append(("\(directory)/\(name)", status.size, modified))
+    }
+  }
+}

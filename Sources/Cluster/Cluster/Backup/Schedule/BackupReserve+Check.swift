@@ -1,0 +1,16 @@
+import ClusterCore
+import CommandKit
+import Linux
+
+extension BackupReserve {
+  /// Throws if writing `count` bytes would leave too little space on the disk of `path`.
+  static func check(writing count: Int, to path: String) throws {
+    let disk = try Files.space(path)
+    let reserve = bytes(onDiskOf: disk.totalBytes)
+    // Some network file systems report no size.
+    guard disk.totalBytes > 0, disk.availableBytes < reserve + UInt64(count) else { return }
+    throw CommandError(
+      "not enough disk space in \(path): \(mebibytes(disk.availableBytes)) is free, and "
+        + "\(mebibytes(reserve)) must stay free", advice: "free disk space, or use another disk")
+  }
+}

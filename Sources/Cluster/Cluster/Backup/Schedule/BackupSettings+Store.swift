@@ -1,0 +1,46 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import JSON
+import StoreClient
+
+/// The backup settings, and the store revision of their last change. The defaults have revision 0.
+struct StoredBackupSettings {
+  var settings = BackupSettings()
+  var revision: Int64 = 0
+
+  private static let key = Bytes(BackupSettings.key)
+
+  /// Without a quorum, reads a member's own copy, because a backup matters most at that time.
+  init(from access: StoreAccess) async throws {
+    let store = HostStore(try access.client())
+    let entry = try await store.closing {
+      var request = RangeRequest(key: Self.key)
+      if let response = try? await store.client.range(request) { return response.kvs.first }
+      request.serializable = true
+      return try await store.client.range(request).kvs.first
+    }
+    guard let entry else { return }
+    guard let settings = BackupSettings(try? JSONValue(parsing: entry.value)) else {
+      throw CommandError(
+        "cannot read the backup settings: the store key \(BackupSettings.key) is invalid",
+        advice: "run 'keelson store del \(BackupSettings.key)', then 'keelson backups config'")
+    }
+    (self.settings, revision) = (settings, entry.modRevision)
+  }
+
+  /// Throws if the stored settings have changed since they were read.
+  func save(to access: StoreAccess) async throws {
+    let put = PutRequest(key: Self.key, value: Bytes(settings.json.text()))
+    let request = TxnRequest(
+      compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
+      success: [RequestOp(request: .put(put))])
+    let store = HostStore(try access.client())
+    guard try await store.closing({ try await store.client.txn(request).succeeded }) else {
+      throw CommandError(
+        "cannot save the backup settings: another command has changed them",
+        advice: "run this command again")
+    }
+  }
+}

@@ -1,0 +1,106 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// The flags of `keelson backups config`. A flag that is not given leaves its setting unchanged.
+struct BackupSettingsFlags {
+  let values: FlagValues
+  let directory: ClusterDirectory
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare("schedule", .text, help: "take scheduled backups: \"on\" or \"off\"")
+    flags.declare("interval", .duration, help: "time between backups, at least 1m (initially 12h)")
+    flags.declare(
+      "retention", .integer, help: "number of backups that each host keeps (initially 5)")
+    flags.declare(
+      "directory", .text,
+      help: "absolute path of the backup directory on each host; \"\" selects DIR/backups")
+    flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
+    flags.declare(
+      "passphrase-file", .text,
+      help: "file with the passphrase that encrypts the backups; \"\" turns encryption off")
+    flags.declare(
+      "s3", .text,
+      help: "also upload the backups to s3://BUCKET/PREFIX, with the credentials in "
+        + "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY; \"\" turns uploads off")
+    S3Flags.declare(in: &flags)
+  }
+
+  func apply(to settings: inout BackupSettings) throws {
+    if values.isGiven("schedule") {
+      guard ["on", "off"].contains(values.text("schedule")) else {
+        throw BadFlag("--schedule: must be \"on\" or \"off\"")
+      }
+      settings.isEnabled = values.text("schedule") == "on"
+    }
+    if values.isGiven("interval") {
+      settings.interval = .seconds(values.duration("interval").components.seconds)
+      guard BackupSettings.intervals.contains(settings.interval) else {
+        throw BadFlag("--interval: must be between 1m and 8784h")
+      }
+    }
+    if values.isGiven("retention") {
+      settings.retention = Int(values.integer("retention"))
+      guard BackupSettings.retentions.contains(settings.retention) else {
+        throw BadFlag("--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
+      }
+    }
+    if values.isGiven("directory") {
+      settings.directory = try values.givenText("directory").flatMap(backupDirectory)
+    }
+    if values.isGiven("volumes") { settings.includesVolumes = values.boolean("volumes") }
+    if values.isGiven("passphrase-file") {
+      settings.passphrase = try values.givenText("passphrase-file").map {
+        try BackupPassphrase(file: $0).secret
+      }
+    }
+    if values.givenText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
+      throw BadFlag("--\(flag) requires --s3 s3://BUCKET/PREFIX")
+    }
+    if values.isGiven("s3") { settings.s3 = try values.givenText("s3").map(destination) }
+  }
+
+  /// Describes the settings without their secrets.
+  static func summary(_ settings: BackupSettings, directory: ClusterDirectory) -> String {
+    func state(_ isOn: Bool) -> String { isOn ? "on" : "off" }
+    let s3 = settings.s3.map { "\($0.location) at \($0.access.endpoint) (\($0.access.region))" }
+    return TextTable.plain.text([
+      ["Schedule:", state(settings.isEnabled)], ["Interval:", settings.interval.goText],
+      ["Retention:", "\(settings.retention)"],
+      ["Directory:", settings.directory ?? directory.backups],
+      ["Volumes:", state(settings.includesVolumes)],
+      ["Encryption:", state(settings.passphrase != nil)], ["S3:", s3 ?? "off"],
+    ])
+  }
+
+  /// Returns nil for the default directory.
+  private func backupDirectory(_ given: String) throws -> String? {
+    guard given.hasPrefix(bytes: "/") else {
+      throw BadFlag("--directory: must be an absolute path")
+    }
+    let path = "/" + given.split(byte: "/").joined(separator: "/")
+    let resolved = try resolvedFolder(path)
+    if resolved == directory.backups { return nil }
+    guard !(resolved + "/").hasPrefix(bytes: directory.path + "/") else {
+      throw BadFlag(
+        "--directory: must be outside \(directory.path), because 'keelson reset' deletes its files")
+    }
+    do throws(Errno) {
+      try Files.makeFolders(path)
+    } catch {
+      throw CommandError("cannot create the backup directory \(path): \(error)")
+    }
+    return path
+  }
+
+  /// Lists the prefix, so that wrong settings are rejected before they are saved.
+  private func destination(_ url: String) throws -> BackupSettings.S3Destination {
+    guard let location = try S3Flags.location(url)?.appending("") else {
+      throw BadFlag("--s3: expected a URL such as s3://BUCKET/PREFIX")
+    }
+    let access = try S3Flags.access(values)
+    _ = try S3Client(access).list(location)
+    return BackupSettings.S3Destination(location: location, access: access)
+  }
+}

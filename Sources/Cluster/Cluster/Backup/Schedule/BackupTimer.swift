@@ -1,0 +1,49 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+
+/// Starts `keelson backups __scheduled` from the cluster supervisor. A backup runs in a process of
+/// its own, so that it cannot delay restarts or certificate renewal.
+final class BackupTimer {
+  private let directory: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  private var timer: LoopTimer?
+
+  /// Replacing this file in the `run` directory makes the supervisor check the schedule at once.
+  static let triggerName = "backup-settings-changed"
+  /// A cluster that has just started needs the processor, and a new one has nothing to lose yet.
+  private static let firstDelay = Duration.seconds(300)
+  private static let interval = Duration.seconds(60)
+
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
+    self.directory = directory
+    self.loop = loop
+    self.logger = logger
+    schedule(after: Self.firstDelay)
+  }
+
+  func check() {
+    schedule(after: Self.interval)
+    do {
+      guard try ClusterPlan.read(directory)?.roles.contains(.controlPlane) == true else { return }
+      // That is this program, also after its file was replaced.
+      var program = ProcessSpecification("/proc/self/exe")
+      program.arguments = ["keelson", "backups", "__scheduled", "--dir", directory.path]
+      program.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
+      program.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
+      program.deathSignal = .kill
+      // The supervisor reaps all of its children.
+      _ = try Process.spawn(program)
+    } catch {
+      logger.error("failed to start a scheduled backup", ["error": "\(error)"])
+    }
+  }
+
+  private func schedule(after delay: Duration) {
+    if let timer { loop.cancel(timer) }
+    timer = loop.schedule(after: delay) { [weak self] in self?.check() }
+  }
+}

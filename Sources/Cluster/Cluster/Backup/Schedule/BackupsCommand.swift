@@ -1,0 +1,99 @@
+import Base
+import ClusterCore
+public import CommandKit
+import EventLoop
+import Linux
+
+extension Command {
+  public static let backups = Command(
+    CommandTable(
+      program: "keelson backups", summary: "List and configure scheduled backups.",
+      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled], defaultVerb: "list"),
+    name: "backups")
+
+  private static let backupsList = Command(
+    "list", aliases: ["ls"], summary: "List the backups on this host and in S3."
+  ) {
+    var flags = FlagSet.ofCluster("keelson backups list", operands: "[s3://BUCKET/PREFIX]")
+    S3Flags.declare(in: &flags)
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        var list = BackupList()
+        defer { list.show() }
+        guard let operand = values.operands.first else {
+          try await list.addAll(of: ClusterDirectory(clusterPath(values)), loop: loop)
+          return 0
+        }
+        guard values.operands.count == 1, let location = try S3Flags.location(operand) else {
+          throw BadFlag("expected no argument, or one URL such as s3://BUCKET/PREFIX")
+        }
+        try list.add(location, access: S3Flags.access(values))
+        return 0
+      }
+    }
+  }
+
+  private static let backupsConfig = Command(
+    "config", summary: "Show or change the cluster's settings for scheduled backups."
+  ) {
+    var flags = FlagSet.ofCluster("keelson backups config")
+    BackupSettingsFlags.declare(in: &flags)
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
+      try plan.requireControlPlane()
+      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      var stored = try await StoredBackupSettings(from: access)
+      let old = stored.settings
+      try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
+      if stored.settings != old {
+        try await stored.save(to: access)
+        try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
+      }
+      say(BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
+      if stored.settings.s3 != nil, stored.settings.passphrase == nil {
+        complain(
+          "Warning: the backups in S3 are not encrypted, and contain the cluster's keys and "
+            + "Secrets; use --passphrase-file")
+      }
+      return 0
+    }
+  }
+
+  private static let backupsRun = Command(
+    "run", summary: "Take a backup now, with the settings of scheduled backups."
+  ) {
+    .ofCluster("keelson backups run")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      try plan.requireControlPlane()
+      let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: Steps())
+      if let success = try await backup.run(isForced: true) {
+        say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
+      }
+      return 0
+    }
+  }
+
+  private static let backupsScheduled = Command(
+    "__scheduled", summary: "Take a backup if one is due (started by the cluster supervisor)."
+  ) {
+    .ofCluster("keelson backups __scheduled")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      let logger = Logger("backup")
+      do {
+        let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
+        if let success = try await backup.run(isForced: false) {
+          logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
+        }
+        return 0
+      } catch {
+        logger.error("failed to take a scheduled backup", ["error": "\(error)"])
+        return 1
+      }
+    }
+  }
+}

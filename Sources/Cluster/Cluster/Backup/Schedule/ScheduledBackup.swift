@@ -1,0 +1,141 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import Linux
+import StoreClient
+
+/// Performs the decision of `BackupSchedule` on a control plane host, and publishes the result.
+struct ScheduledBackup {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  /// Prints the progress, if set.
+  var steps: Steps?
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var stateFile: String { directory.run + "/backup-schedule.json" }
+  private var lockFile: String { directory.run + "/backup.lock" }
+  private var series: BackupSeries { plan.backupSeries(.scheduled) }
+
+  /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
+  /// for a running one.
+  func run(isForced: Bool) async throws -> BackupRecord.Success? {
+    let lock = try Files.open(lockFile, [.write, .create])
+    defer { extendLifetime(lock) }
+    if try !lock.tryLock() {
+      guard isForced else { return nil }
+      steps?.done("waiting", "a scheduled backup is running")
+      try lock.lock()
+    }
+    var schedule = savedSchedule()
+    do {
+      let success = try await attempt(&schedule, isForced: isForced)
+      try save(schedule)
+      await publish(schedule.record)
+      return success
+    } catch {
+      schedule.fail("\(error)", now: Machine.wallTime())
+      // The disk may be full. The error that is thrown matters more.
+      try? save(schedule)
+      await publish(schedule.record)
+      throw error
+    }
+  }
+
+  /// While a backup runs, the saved state describes it as interrupted.
+  var isRunning: Bool { (try? Files.open(lockFile, .read).tryLock(exclusive: false)) == false }
+
+  /// The state of this host, which a damaged or missing file resets.
+  func savedSchedule() -> BackupSchedule {
+    let saved = BackupSchedule(try? JSONValue(parsing: Files.read(stateFile)))
+    if let saved, saved.record.host == plan.backupHost { return saved }
+    let interval = BackupSettings().interval
+    return BackupSchedule(
+      BackupRecord(host: plan.backupHost, interval: interval, since: Machine.wallTime()))
+  }
+
+  private func attempt(
+    _ schedule: inout BackupSchedule, isForced: Bool
+  ) async throws -> BackupRecord.Success? {
+    guard let stored = try await readSettings(isForced: isForced) else { return nil }
+    let (settings, now) = (stored.settings, Machine.wallTime())
+    let decided = schedule.decide(settings, revision: stored.revision, now: now)
+    let action = isForced ? .backUp : decided
+    if action == .wait { return nil }
+    schedule.begin(settingsRevision: stored.revision, now: now)
+    try save(schedule)
+    let path: String
+    if case .upload(let pending) = action, Files.exists(pending) {
+      path = pending
+    } else {
+      path = try await write(settings)
+      schedule.awaitUpload(of: settings.s3 == nil ? nil : path, now: now)
+      try save(schedule)
+    }
+    let location = try settings.s3.map { try upload(path, to: $0, keeping: settings.retention) }
+    let success = BackupRecord.Success(
+      time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
+      sizeBytes: Int64(clamping: try Files.status(path).size))
+    schedule.succeed(success)
+    return success
+  }
+
+  /// Returns nil if the store is down. That is no failed backup, because none may be due.
+  private func readSettings(isForced: Bool) async throws -> StoredBackupSettings? {
+    do {
+      return try await StoredBackupSettings(from: access)
+    } catch {
+      guard !isForced, error is StoreError else { throw error }
+      Logger("backup").warn("failed to read the backup settings", ["error": "\(error)"])
+      return nil
+    }
+  }
+
+  private func write(_ settings: BackupSettings) async throws -> String {
+    let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
+    let path = try await target.unusedPath(settings.format, loop: loop)
+    var backup = ClusterBackup(plan: plan, directory: directory, loop: loop, steps: steps)
+    backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
+    backup.keepsReserve = true
+    _ = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
+    try target.prune(after: path, retention: settings.retention)
+    return path
+  }
+
+  /// Returns the object's URL.
+  private func upload(
+    _ path: String, to destination: BackupSettings.S3Destination, keeping retention: Int
+  ) throws -> String {
+    let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
+    let name = BackupDirectory.name(of: path)
+    try client.upload(path, to: prefix.appending(name), steps: steps)
+    let names = try client.list(prefix.appending(series.prefix)).compactMap {
+      $0.key.removingPrefix(prefix.key)
+    }
+    for expired in series.expired(among: names, newest: name, retention: retention) {
+      try client.delete(prefix.appending(expired))
+    }
+    return prefix.appending(name).description
+  }
+
+  private func save(_ schedule: BackupSchedule) throws {
+    try Files.update(stateFile, to: Bytes(schedule.json.text() + "\n"))
+  }
+
+  /// Writes the record to the store if it differs. After a failure, the next run tries again.
+  private func publish(_ record: BackupRecord) async {
+    let (key, value) = (Bytes(BackupRecord.key(of: record.host)), Bytes(record.json.text()))
+    do {
+      let store = HostStore(try access.client())
+      try await store.closing {
+        guard try await store.client.get(key)?.value != value else { return }
+        _ = try await store.client.put(PutRequest(key: key, value: value))
+      }
+    } catch {
+      Logger("backup").warn("failed to save the backup status in the store", ["error": "\(error)"])
+    }
+  }
+}

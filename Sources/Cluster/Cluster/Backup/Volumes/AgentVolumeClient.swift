@@ -1,0 +1,110 @@
+import Base
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import NetworkModel
+import Objects
+import Transport
+
+/// Downloads copies of volumes from one node agent, with the API server's kubelet client
+/// certificate. Every call blocks, so a slow disk slows the download down.
+struct AgentVolumeClient {
+  private let loop: EventLoop
+  private let client: HTTPClient
+  private let server: HTTPClient.Server
+
+  private static let responseTimeout = Duration.seconds(10)
+  private static let stallTimeout = Duration.seconds(120)
+  /// It covers the node's local copy, or the wait for the backup of another host.
+  private static let copyTimeout = Duration.seconds(3600)
+
+  /// The part of a response that has been received.
+  private final class Response {
+    var events = Deque<HTTPStreamEvent>()
+  }
+
+  init(_ node: StoredObject?, plan: ClusterPlan, directory: ClusterDirectory) throws {
+    guard let node else { throw CommandError("the Node does not exist") }
+    let port = node.json["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
+    guard let address = NodeRecord(node.json).addresses.first,
+      let port = port.flatMap(UInt16.init(exactly:)), port > 0
+    else { throw CommandError("the Node's status does not include the address of its agent") }
+    let leaf = "agents/kube-apiserver"
+    let tls = TLSSettings.client(
+      TLSCredentials(
+        certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
+      trustedFile: plan.trusted(.agents, in: directory), protocols: ["http/1.1"])
+    loop = try EventLoop()
+    client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
+    server = HTTPClient.Server(Endpoint(host: "\(address)", port: port), named: node.meta.name)
+  }
+
+  /// Throws if the node agent does not respond.
+  func checkHealth() throws {
+    let (response, connection) = start("GET", "/healthz")
+    defer { connection.cancel() }
+    _ = try next(of: response, within: Self.responseTimeout)
+  }
+
+  /// Passes a tar archive of the volume to `write`. Returns the volumes in the archive, which also
+  /// has those that share a pod with this one.
+  func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
+    let deadline = Machine.now() + Self.copyTimeout
+    while true {
+      let (response, connection) = start("POST", "/volumes/" + volume)
+      defer { connection.cancel() }
+      while !loop.run(atMost: .seconds(2), until: { !response.events.isEmpty }) {
+        try checkHealth()
+      }
+      guard case .head(let status, let fields) = try next(of: response, within: .zero) else {
+        preconditionFailure("a response begins with its head")
+      }
+      if status == .ok, let names = fields["keelson-volumes"] {
+        while case .body(let part) = try next(of: response, within: Self.stallTimeout) {
+          try write(part)
+        }
+        return names.text.split(byte: ",").map(String.init)
+      }
+      guard status == .tooManyRequests, Machine.now() < deadline else {
+        throw try failure(status, response)
+      }
+      _ = loop.run(atMost: .seconds(1)) { false }
+    }
+  }
+
+  private func failure(_ status: StatusCode, _ response: Response) throws -> CommandError {
+    if status == .methodNotAllowed || status == .notFound {
+      return CommandError(
+        "the node agent's version cannot copy volumes",
+        advice: "run 'keelson upgrade apply' on that node")
+    }
+    var body = ByteBuffer()
+    while body.count < 1000,
+      case .body(let part) = try next(of: response, within: Self.responseTimeout)
+    {
+      body.write(part)
+    }
+    let message = body.take().text.prefix(1000).filter { !$0.isNewline }
+    return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
+  }
+
+  private func start(_ method: Bytes, _ target: String) -> (Response, HTTPConnection) {
+    let response = Response()
+    let connection = client.stream(.init(method, target), to: server, headTimeout: Self.copyTimeout)
+    {
+      response.events.append($0)
+    }
+    return (response, connection)
+  }
+
+  private func next(of response: Response, within timeout: Duration) throws -> HTTPStreamEvent {
+    _ = loop.run(atMost: timeout) { !response.events.isEmpty }
+    let event = response.events.popFirst() ?? .failed(.timedOut)
+    guard case .failed(let error) = event else { return event }
+    throw CommandError(
+      "the request to the node agent failed: \(error)", advice: "check that the node is running")
+  }
+}

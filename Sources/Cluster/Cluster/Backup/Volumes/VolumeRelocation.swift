@@ -1,0 +1,89 @@
+import Base
+import CommandKit
+import EtcdAPI
+import JSON
+import NodeAgent
+import Objects
+import ReconcilerKit
+import Registry
+import StoreClient
+
+/// Points a PersistentVolume to its restored data, and has its pods replaced on that node.
+struct VolumeRelocation {
+  let volume: String
+  let node: String
+  let data: NodeDirectory.RestoredVolume
+  let steps: Steps
+
+  func run(_ access: ObjectAccess) async throws {
+    while let object = try await access.object(ObjectKey(.persistentVolume, name: volume)) {
+      guard try await update(object, access) else { continue }
+      let claim = object.json["spec"]?["claimRef"]
+      guard let namespace = claim?["namespace"]?.string, let name = claim?["name"]?.string else {
+        return
+      }
+      for pod in try await access.list(.pod, in: namespace).objects where isStranded(pod, name) {
+        try await delete(pod, access)
+      }
+      return
+    }
+    complain(
+      "Warning: the PersistentVolume \(volume) does not exist; to use its data in \(data.path), "
+        + "see \"Volumes without a claim\" in 'keelson help storage'")
+  }
+
+  /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
+  private func update(_ object: StoredObject, _ access: ObjectAccess) async throws -> Bool {
+    var json = object.json
+    let isMoved = object.meta.annotations[VolumeBackup.nodeAnnotation] != node
+    json.edit("metadata") {
+      $0.edit("annotations") { annotations in
+        annotations[VolumeBackup.nodeAnnotation] = .string(node)
+        annotations[VolumeBackup.unlimitedAnnotation] = data.unlimitedReason.map(JSONValue.string)
+      }
+    }
+    json.edit("spec") { spec in
+      spec["local"] = ["path": .string(data.path)]
+      guard isMoved else { return }
+      let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
+      spec["nodeAffinity"] = ["required": ["nodeSelectorTerms": [["matchFields": [name]]]]]
+    }
+    if json == object.json { return true }
+    let key = object.key.bytes
+    let request = TxnRequest(
+      compare: [Compare(target: .mod, key: key, targetUnion: .modRevision(object.modRevision))],
+      success: [RequestOp(request: .put(PutRequest(key: key, value: json.bytes)))])
+    return try await access.client.txn(request).succeeded
+  }
+
+  /// Whether the pod uses the claim on another node, where it can no longer run.
+  private func isStranded(_ pod: StoredObject, _ claim: String) -> Bool {
+    let spec = pod.json["spec"]
+    guard let assigned = spec?["nodeName"]?.string, !assigned.isEmpty, assigned != node,
+      pod.pod?.hasEnded != true
+    else { return false }
+    return (spec?["volumes"]?.array ?? []).contains {
+      $0["persistentVolumeClaim"]?["claimName"]?.string == claim
+    }
+  }
+
+  /// Deletes the pod without waiting for its node, unless nothing would replace it.
+  private func delete(_ pod: StoredObject, _ access: ObjectAccess) async throws {
+    let name = "\(pod.meta.namespace)/\(pod.meta.name)"
+    guard pod.meta.controller != nil else {
+      return complain(
+        "Warning: the pod \(name) is assigned to a lost node and has no controller; "
+          + "delete it with 'kubectl delete --force', and create it again")
+    }
+    let key = ObjectKey(.pod, namespace: pod.meta.namespace, name: pod.meta.name)
+    while case let view = try await access.view(of: [key]), let current = view[key],
+      current.meta.uid == pod.meta.uid
+    {
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([.delete(current, DeleteOptions(graceSeconds: 0))]), in: view, context: &context)
+      if try await access.commit(transaction) { break }
+    }
+    steps.done("pod", "deleted \(name), so that its controller replaces it on \(node)")
+  }
+}

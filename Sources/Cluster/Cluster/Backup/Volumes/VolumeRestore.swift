@@ -1,0 +1,167 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import JSON
+import Linux
+import NodeAgent
+import NodeAgentCore
+import Objects
+
+/// Restores the volumes of a backup onto this host of a running cluster. It never replaces existing
+/// data, and can be interrupted and run again.
+struct VolumeRestore {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  let steps: Steps
+
+  private static let indexBytesMax = 64 << 20
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var staging: String { directory.run + "/restored-volumes" }
+
+  /// A volume, and the node of this host that gets it.
+  private typealias Placement = (volume: VolumeIndex.Volume, node: String)
+
+  static let noNode = CommandError(
+    "cannot restore volumes on a host without the node role",
+    advice: "restore with --roles all, or without --volumes")
+
+  static func declareFlags(in flags: inout FlagSet) {
+    flags.declare(
+      "volumes", .boolean, help: "also restore, on this host, the volumes whose nodes are lost")
+    flags.declare(
+      "volumes-only", .boolean, help: "restore only those volumes, in the running cluster")
+  }
+
+  /// Returns nil unless a flag selects the volumes. Throws if the backup has none.
+  static func index(of archive: BackupArchive, ifSelectedBy values: FlagValues) throws
+    -> VolumeIndex?
+  {
+    let entry = archive.entries.first { $0.path == VolumeBackup.indexPath }
+    guard values.boolean("volumes") || values.boolean("volumes-only") else {
+      if entry != nil {
+        complain(
+          "Warning: the backup's volumes are not restored without --volumes; "
+            + "to restore them later, use --volumes-only")
+      }
+      return nil
+    }
+    guard let entry else {
+      throw CommandError(
+        "cannot restore volumes: the backup \(archive.name) was taken without --volumes")
+    }
+    var contents = ByteBuffer()
+    if entry.sizeBytes <= indexBytesMax {
+      try archive.read(prefix: entry.path) { event in
+        if case .contents(let bytes) = event, contents.count < indexBytesMax {
+          contents.write(bytes)
+        }
+      }
+    }
+    guard let index = VolumeIndex(try? JSONValue(parsing: contents.take())) else {
+      throw CommandError("cannot restore volumes: \(entry.path) in \(archive.name) is invalid")
+    }
+    return index
+  }
+
+  func run(_ index: VolumeIndex, from archive: BackupArchive) async throws {
+    try plan.requireControlPlane()
+    guard archive.manifest.cluster == plan.token else {
+      throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
+    }
+    let lock = try Files.open(staging + ".lock", [.write, .create])
+    try lock.lock()
+    defer { extendLifetime(lock) }
+    let placements = try await place(index)
+    let missing = try placements.filter { try node($0.node).existingVolume($0.volume.name) == nil }
+    try Mounts.removeTree(staging)
+    // The next run removes the files if this fails.
+    defer { try? Mounts.removeTree(staging) }
+    try extract(Set(missing.map(\.volume.part)), from: archive)
+    for (volume, name) in placements {
+      let data = try restore(volume, on: name)
+      let relocation = VolumeRelocation(volume: volume.name, node: name, data: data, steps: steps)
+      let store = HostStore(try access.client())
+      try await store.closing { try await relocation.run(ObjectAccess(client: store.client)) }
+    }
+  }
+
+  private func node(_ name: String) -> NodeDirectory { NodeDirectory(directory.node(name)) }
+
+  /// Omits the volumes whose node is running on another host, because its data is newer.
+  private func place(_ index: VolumeIndex) async throws -> [Placement] {
+    let store = HostStore(try access.client())
+    let objects = ObjectAccess(client: store.client)
+    let (volumes, nodes) = try await store.closing {
+      (try await objects.list(.persistentVolume, in: nil), try await objects.list(.node, in: nil))
+    }
+    let owners = Dictionary(
+      volumes.objects.map { ($0.meta.name, $0.meta.annotations[VolumeBackup.nodeAnnotation]) }
+    ) { first, _ in first }
+    var isRunning: [String: Bool] = [:]
+    return try index.volumes.compactMap { volume -> Placement? in
+      let owner = owners[volume.name].flatMap(\.self) ?? volume.node
+      if plan.nodes.contains(owner) { return (volume, owner) }
+      if isRunning[owner] == nil {
+        let object = nodes.objects.first { $0.meta.name == owner }
+        let agent = try? AgentVolumeClient(object, plan: plan, directory: directory)
+        isRunning[owner] = (try? agent?.checkHealth()) != nil
+      }
+      if isRunning[owner] == true {
+        steps.done("volume", "skipped \(volume.claim), because its node \(owner) is running")
+        return nil
+      }
+      guard let own = plan.nodes.first else { throw Self.noNode }
+      return (volume, own)
+    }
+  }
+
+  private func extract(_ parts: Set<Int>, from archive: BackupArchive) throws {
+    if parts.isEmpty { return }
+    let wanted = Set(parts.map(VolumeBackup.path(ofPart:)))
+    try Files.makeFolders("\(staging)/\(BackupFormat.volumesPrefix.dropLast())")
+    var file: FileDescriptor?
+    try archive.read(prefix: BackupFormat.volumesPrefix) { event in
+      switch event {
+      case .begin(let path) where wanted.contains(path):
+        file = try Files.open("\(staging)/\(path)", [.write, .create, .exclusive])
+      case .contents(let bytes):
+        guard file != nil else { return }
+        try BackupReserve.check(writing: bytes.count, to: staging)
+        try file?.write(bytes)
+      case .begin, .end: file = nil
+      }
+    }
+  }
+
+  private func restore(
+    _ volume: VolumeIndex.Volume, on name: String
+  ) throws -> NodeDirectory.RestoredVolume {
+    if let existing = try node(name).existingVolume(volume.name) {
+      steps.done("volume", "kept the existing data of \(volume.claim) in \(existing.path)")
+      return existing
+    }
+    let file = "\(staging)/\(VolumeBackup.path(ofPart: volume.part))"
+    let data: NodeDirectory.RestoredVolume
+    do {
+      try BackupReserve.check(writing: Int(clamping: Files.status(file).size), to: staging)
+      data = try node(name).restoreVolume(
+        volume.name, bytes: volume.capacityBytes, unlimitedReason: volume.unlimitedReason,
+        from: file
+      )
+    } catch {
+      throw CommandError(
+        "cannot restore the volume \(volume.name) (\(volume.claim)): "
+          + ((error as? HostFailure)?.message ?? "\(error)"),
+        advice: "fix the error, then run 'keelson restore --volumes-only' with the same backup")
+    }
+    steps.done("volume", "restored \(volume.claim) on \(name)")
+    if let reason = data.unlimitedReason, volume.unlimitedReason == nil {
+      complain(
+        "Warning: the size of the volume of \(volume.claim) is no longer enforced: \(reason)")
+    }
+    return data
+  }
+}

@@ -1,0 +1,63 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import StoreClient
+
+/// The backup that `keelson upgrade apply` takes before it changes anything. It uses only store
+/// calls that every release has. The caller must have the lock of `up`.
+struct PreUpgradeBackup {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  let steps: Steps
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+
+  func take() async throws {
+    guard plan.roles.isServer else { return }
+    do {
+      let settings = try await StoredBackupSettings(from: access).settings
+      // A snapshot is not encrypted, so it stays on the host that already has the same data.
+      let (parent, format) =
+        plan.hasAuthorityKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
+      let target = try BackupDirectory(
+        parent ?? directory.backups, series: plan.backupSeries(.preUpgrade))
+      let path = try await target.unusedPath(format, loop: loop)
+      var backup = ClusterBackup(plan: plan, directory: directory, loop: loop)
+      backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
+      backup.keepsReserve = true
+      if plan.hasAuthorityKeys {
+        _ = try await backup.write(to: path)
+      } else {
+        try await writeSnapshot(to: path)
+      }
+      try target.prune(after: path, retention: settings.retention)
+      steps.done("backup", "saved in \(path)")
+    } catch {
+      let reason = (error as? CommandError)?.message ?? "\(error)"
+      throw CommandError(
+        "the backup before the upgrade failed: \(reason)",
+        advice: "nothing was upgraded; fix the error, or use --skip-backup")
+    }
+  }
+
+  /// A host without a control plane lacks the keys that a complete backup needs.
+  private func writeSnapshot(to path: String) async throws {
+    let (partial, parent) = (path + BackupWriter.partialSuffix, Files.folder(of: path))
+    let file = try Files.open(partial, [.write, .create, .exclusive])
+    // The file no longer exists after the rename. Otherwise, an earlier error is being reported.
+    defer { try? Files.remove(partial) }
+    let store = HostStore(try access.client())
+    try await store.closing {
+      try await ClusterBackup.readSnapshot(from: store.client) { piece in
+        try BackupReserve.check(writing: piece.count, to: parent)
+        try file.write(piece)
+      }
+    }
+    try file.sync()
+    try Files.rename(partial, to: path)
+    try Files.syncFolder(parent)
+  }
+}

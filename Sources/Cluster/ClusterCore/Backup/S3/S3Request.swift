@@ -1,0 +1,66 @@
+public import Base
+
+/// A path-style request to S3, signed with AWS Signature Version 4.
+public struct S3Request: Sendable {
+  public let method: String
+  public let body: Bytes
+  private let path: String
+  private let query: String
+
+  /// An empty key addresses the bucket.
+  public init(
+    _ method: String, _ location: S3Location, query: [String: String] = [:], body: Bytes = Bytes()
+  ) {
+    self.method = method
+    self.body = body
+    let key = location.key.isEmpty ? "" : "/" + location.key
+    path = Self.encoded("/" + location.bucket + key, keeping: "/")
+    self.query = query.map { (name: Self.encoded($0), value: Self.encoded($1)) }
+      .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
+  }
+
+  /// The path and the query, as in the request line.
+  public var target: String { query.isEmpty ? path : "\(path)?\(query)" }
+
+  /// Returns the header fields to send in addition to `host`. The signature covers the body, so
+  /// the server rejects a body that was corrupted in transit.
+  public func signedFields(
+    host: String, access: S3Access, now: WallTime, sha256: (Bytes) -> Bytes
+  ) -> [(name: String, value: String)] {
+    let (time, bodyHash) = (now.basicFormat, Hex.encode(sha256(body)))
+    var fields = [("x-amz-content-sha256", bodyHash), ("x-amz-date", time)]
+    if let token = access.sessionToken { fields.append(("x-amz-security-token", token)) }
+    let signed = [("host", host)] + fields
+    let names = signed.map(\.0).joined(separator: ";")
+    let canonicalFields = signed.map { "\($0):\($1)\n" }.joined()
+    let canonical = [method, path, query, canonicalFields, names, bodyHash].joined(separator: "\n")
+    let scopeParts = [String(time.prefix(8)), access.region, "s3", "aws4_request"]
+    let scope = scopeParts.joined(separator: "/")
+    let message = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n\(Hex.encode(sha256(Bytes(canonical))))"
+    let signature = (scopeParts + [message]).reduce(Bytes("AWS4" + access.secretAccessKey)) {
+      Self.hmac(key: $0, Bytes($1), sha256)
+    }
+    let authorization =
+      "AWS4-HMAC-SHA256 Credential=\(access.accessKeyID)/\(scope), SignedHeaders=\(names), "
+      + "Signature=\(Hex.encode(signature))"
+    return fields + [("authorization", authorization)]
+  }
+
+  /// RFC 2104, with the block size of SHA-256.
+  private static func hmac(key: Bytes, _ message: Bytes, _ sha256: (Bytes) -> Bytes) -> Bytes {
+    let short = (key.count > 64 ? sha256(key) : key).array
+    let block = short + [UInt8](repeating: 0, count: 64 - short.count)
+    let inner = sha256(Bytes(joining: [Bytes(block.map { $0 ^ 0x36 }), message]))
+    return sha256(Bytes(joining: [Bytes(block.map { $0 ^ 0x5C }), inner]))
+  }
+
+  private static func encoded(_ string: String, keeping extra: String = "") -> String {
+    string.utf8.map { byte in
+      let character = Character(Unicode.Scalar(byte))
+      let isKept =
+        character.isASCII
+        && (character.isLetter || character.isNumber || ("-._~" + extra).utf8.contains(byte))
+      return isKept ? String(character) : "%" + Hex.encode(Bytes([byte])).uppercased()
+    }.joined()
+  }
+}

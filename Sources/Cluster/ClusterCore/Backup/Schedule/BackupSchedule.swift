@@ -1,0 +1,96 @@
+public import Base
+public import JSON
+
+/// One host's state for scheduled backups, and the decision when to take the next one. It is saved
+/// on the host, so that it also advances while the store rejects writes.
+public struct BackupSchedule: Hashable, Sendable {
+  public private(set) var record: BackupRecord
+  /// The store revision of the settings that the last attempt used.
+  private var settingsRevision: Int64 = 0
+  /// The path of a verified backup that has not been uploaded yet.
+  private var pendingUpload: String?
+  private var pendingSince: WallTime?
+
+  public enum Action: Hashable, Sendable {
+    case wait
+    case backUp
+    /// Upload this file. A new backup for each retry would make the older local backups expire.
+    case upload(path: String)
+  }
+
+  private static let firstRetryDelay = Duration.seconds(60)
+  private static let retryDelayMax = Duration.seconds(3600)
+  /// A clock that was set back by less than this only delays the next backup.
+  private static let clockTolerance = Duration.seconds(60)
+
+  public init(_ record: BackupRecord) {
+    self.record = record
+  }
+
+  /// Applies the current settings, and returns what to do now.
+  public mutating func decide(_ settings: BackupSettings, revision: Int64, now: WallTime) -> Action
+  {
+    let isChanged = revision != settingsRevision
+    if settings.isEnabled, record.interval == nil { record.since = now }
+    record.interval = settings.isEnabled ? settings.interval : nil
+    // The file may lack the encryption that the new settings require.
+    if isChanged { pendingUpload = nil }
+    guard settings.isEnabled else { return .wait }
+    guard let failure = record.lastFailure else {
+      return Self.isWithin(settings.interval, of: record.lastSuccess?.time, now) ? .wait : .backUp
+    }
+    let delay = min(
+      Self.firstRetryDelay * (1 << min(failure.count - 1, 10)), Self.retryDelayMax,
+      settings.interval)
+    if !isChanged, Self.isWithin(delay, of: failure.time, now) { return .wait }
+    guard let pendingUpload, Self.isWithin(settings.interval, of: pendingSince, now) else {
+      return .backUp
+    }
+    return .upload(path: pendingUpload)
+  }
+
+  /// Records an attempt as failed before it starts, so that a crash is reported and backs off.
+  public mutating func begin(settingsRevision: Int64, now: WallTime) {
+    self.settingsRevision = settingsRevision
+    record.lastFailure = BackupRecord.Failure(
+      time: now, message: "the backup was interrupted", count: (record.lastFailure?.count ?? 0) + 1)
+  }
+
+  /// Records the file that the attempt has yet to upload, or that there is none.
+  public mutating func awaitUpload(of path: String?, now: WallTime) {
+    (pendingUpload, pendingSince) = (path, now)
+  }
+
+  public mutating func succeed(_ success: BackupRecord.Success) {
+    (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
+  }
+
+  public mutating func fail(_ message: String, now: WallTime) {
+    record.lastFailure = BackupRecord.Failure(
+      time: now, message: message, count: record.lastFailure?.count ?? 1)
+  }
+
+  private static func isWithin(_ duration: Duration, of start: WallTime?, _ now: WallTime) -> Bool {
+    guard let start else { return false }
+    let elapsed = Duration.milliseconds(now.milliseconds) - .milliseconds(start.milliseconds)
+    return elapsed > .zero - clockTolerance && elapsed < duration
+  }
+
+  /// Fails if the value is not one that `json` returns.
+  public init?(_ json: JSONValue?) {
+    guard let record = BackupRecord(json?["record"]) else { return nil }
+    self.record = record
+    settingsRevision = json?["settingsRevision"]?.int64 ?? 0
+    pendingUpload = json?["pendingUpload"]?.string
+    pendingSince = json?["pendingSince"]?.string.flatMap { WallTime(rfc3339: $0) }
+  }
+
+  public var json: JSONValue {
+    var object = JSONObject()
+    object["record"] = record.json
+    object["settingsRevision"] = .number(JSONNumber(settingsRevision))
+    object["pendingUpload"] = pendingUpload.map(JSONValue.string)
+    object["pendingSince"] = pendingSince.map { .string($0.rfc3339) }
+    return .object(object)
+  }
+}

@@ -1,0 +1,47 @@
+public import Base
+
+/// The automatic backups of one kind from one host of one cluster. Retention applies to each series
+/// separately, and recognizes its files by their names:
+///
+///     scheduled-c1-0a1b2c3d-20260131T120000Z.tar
+public struct BackupSeries: Hashable, Sendable {
+  public let prefix: String
+
+  public enum Format: String, CaseIterable, Sendable {
+    case archive = ".tar"
+    case encryptedArchive = ".tar.enc"
+    case storeSnapshot = ".db"
+  }
+
+  public enum Kind: String, Sendable {
+    case scheduled
+    case preUpgrade = "pre-upgrade"
+  }
+
+  /// `clusterID` keeps apart clusters that share a directory or a bucket, and a host name.
+  public init(_ kind: Kind, host: String, clusterID: String) {
+    prefix = "\(kind.rawValue)-\(host)-\(clusterID)-"
+  }
+
+  public func name(at time: WallTime, _ format: Format) -> String {
+    prefix + time.basicFormat + format.rawValue
+  }
+
+  /// Returns nil if the file does not belong to this series.
+  public func time(of name: String) -> WallTime? {
+    let stems = Format.allCases.compactMap {
+      name.removingPrefix(prefix)?.removingSuffix($0.rawValue)
+    }
+    return stems.first.flatMap { WallTime(basicFormat: $0) }
+  }
+
+  /// Returns the files to delete after the backup `newest` has succeeded. It is never among them.
+  public func expired(among names: [String], newest: String, retention: Int) -> [String] {
+    guard let latest = time(of: newest), names.contains(exactly: newest) else { return [] }
+    let others = names.compactMap { name in time(of: name).map { (name: name, time: $0) } }
+      .filter { $0.name != newest }.sorted { $0.time < $1.time }
+    // Backups with a later time were taken before the clock was set back. They must expire too.
+    let oldestFirst = others.filter { $0.time > latest } + others.filter { $0.time <= latest }
+    return oldestFirst.dropLast(max(0, retention - 1)).map(\.name)
+  }
+}

@@ -1,0 +1,66 @@
+public import Base
+public import JSON
+
+/// The cluster's settings for scheduled backups. They contain secrets, so they are stored under a
+/// key that only the store's administrator can read.
+public struct BackupSettings: Hashable, Sendable {
+  public var isEnabled = true
+  public var interval = Duration.seconds(12 * 3600)
+  /// The number of backups that each host keeps in each destination.
+  public var retention = 5
+  /// Nil for `backups` in the cluster directory.
+  public var directory: String?
+  public var includesVolumes = false
+  public var passphrase: Bytes?
+  /// The location to which each backup is also uploaded.
+  public var s3: S3Destination?
+
+  public static let key = "/backup-settings"
+  public static let intervals = Duration.seconds(60)...Duration.seconds(366 * 86_400)
+  public static let retentions = 1...10_000
+
+  /// A prefix in a bucket, and the way to access it.
+  public struct S3Destination: Hashable, Sendable {
+    public var location: S3Location
+    public var access: S3Access
+
+    public init(location: S3Location, access: S3Access) {
+      self.location = location
+      self.access = access
+    }
+  }
+
+  public init() {}
+
+  /// Fails if the value is not one that `json` returns. Defaults would turn encryption off.
+  public init?(_ json: JSONValue?) {
+    guard let isEnabled = json?["enabled"]?.bool, let volumes = json?["volumes"]?.bool,
+      let seconds = json?["intervalSeconds"]?.int64, Self.intervals.contains(.seconds(seconds)),
+      let retention = json?["retention"]?.int64, Self.retentions.contains(Int(retention))
+    else { return nil }
+    self.isEnabled = isEnabled
+    interval = .seconds(seconds)
+    self.retention = Int(retention)
+    directory = json?["directory"]?.string
+    includesVolumes = volumes
+    passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
+    guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }
+    guard let s3 = json?["s3"] else { return }
+    guard let location = s3["url"]?.string.flatMap(S3Location.init),
+      let access = S3Access(s3["access"])
+    else { return nil }
+    self.s3 = S3Destination(location: location, access: access)
+  }
+
+  public var json: JSONValue {
+    var object = JSONObject()
+    object["enabled"] = .bool(isEnabled)
+    object["intervalSeconds"] = .number(JSONNumber(interval.components.seconds))
+    object["retention"] = .number(JSONNumber(Int64(retention)))
+    object["directory"] = directory.map(JSONValue.string)
+    object["volumes"] = .bool(includesVolumes)
+    object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }
+    object["s3"] = s3.map { ["url": .string($0.location.description), "access": $0.access.json] }
+    return .object(object)
+  }
+}

@@ -1,0 +1,20 @@
+public import Base
+
+/// The basic format of ISO 8601, such as `20260131T120000Z`.
+extension WallTime {
+  public var basicFormat: String { rfc3339.filter { $0 != "-" && $0 != ":" } }
+
+  /// Fails unless `basicFormat` returns exactly this string.
+  init?(basicFormat string: String) {
+    var bytes = Array(string.utf8)
+    guard bytes.count == 16 else { return nil }
+    let (colon, dash) = (UInt8(ascii: ":"), UInt8(ascii: "-"))
+    for (offset, byte) in [(13, colon), (11, colon), (6, dash), (4, dash)] {
+      bytes.insert(byte, at: offset)
+    }
+    guard let time = WallTime(rfc3339: Bytes(bytes).text), time.basicFormat == string else {
+      return nil
+    }
+    self = time
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+public import JSON
+
+/// The list of the volumes in a backup.
+public struct VolumeIndex: Hashable, Sendable {
+  public var volumes: [Volume] = []
+
+  public struct Volume: Hashable, Sendable {
+    /// The name of the PersistentVolume.
+    public let name: String
+    public let node: String
+    /// The PersistentVolumeClaim as `NAMESPACE/NAME`.
+    public let claim: String
+    public let capacityBytes: Int64
+    /// The reason why the volume's size was not enforced, or nil if it was.
+    public let unlimitedReason: String?
+    /// The number of the tar file that contains the volume. Volumes that share a pod share a file.
+    public var part = 0
+
+    /// Fails for a name that is not safe as a file name.
+    public init?(
+      name: String, node: String, claim: String, capacityBytes: Int64, unlimitedReason: String?
+    ) {
+      let isSafe = [name, node].allSatisfy { name in
+        name.first.map { $0 != "." && $0 != "-" } == true
+          && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || ".-".contains($0)) }
+      }
+      guard isSafe, capacityBytes > 0 else { return nil }
+      self.name = name
+      self.node = node
+      self.claim = claim
+      self.capacityBytes = capacityBytes
+      self.unlimitedReason = unlimitedReason
+    }
+  }
+
+  public init() {}
+
+  /// Fails if the value is not one that `json` returns.
+  public init?(_ json: JSONValue?) {
+    guard let entries = json?["volumes"]?.array else { return nil }
+    for entry in entries {
+      guard let name = entry["name"]?.string, let node = entry["node"]?.string,
+        let claim = entry["claim"]?.string, let bytes = entry["capacityBytes"]?.int64,
+        let part = entry["part"]?.int64, part >= 0,
+        var volume = Volume(
+          name: name, node: node, claim: claim, capacityBytes: bytes,
+          unlimitedReason: entry["unlimitedReason"]?.string)
+      else { return nil }
+      volume.part = Int(part)
+      volumes.append(volume)
+    }
+  }
+
+  public var json: JSONValue {
+    let entries = volumes.map { volume -> JSONValue in
+      [
+        "name": .string(volume.name), "node": .string(volume.node), "claim": .string(volume.claim),
+        "capacityBytes": .number(JSONNumber(volume.capacityBytes)),
+        "unlimitedReason": volume.unlimitedReason.map(JSONValue.string) ?? .null,
+        "part": .number(JSONNumber(Int64(volume.part))),
+      ]
+    }
+    return ["volumes": .array(entries)]
+  }
+}
