@@ -317,7 +317,7 @@ let tests: [String: [String]] = [
   "BaseTests": [],
   "CELTests": [],
   "CLICoreTests": [],
-  "ClusterCoreTests": [],
+  "ClusterCoreTests": ["Crypto"],
   "ConformanceTests": ["APIServer", "NodeAgent"],
   "CryptoTests": ["Linux"],
   "DNSTests": [],

@@ -1,0 +1,135 @@
+import Base
+import ClusterCore
+import JSON
+import Testing
+
+private func time(minutes: Int64) -> WallTime {
+  WallTime(milliseconds: 1_769_860_800_000 + minutes * 60_000)
+}
+
+@Suite struct `The backup schedule` {
+  private var schedule = BackupSchedule(
+    BackupRecord(host: "c1", interval: .seconds(43_200), since: time(minutes: 0)))
+  private var settings = BackupSettings()
+
+  /// Every decision starts from the saved form, as it does in a new process.
+  private mutating func decide(at minutes: Int64, revision: Int64 = 0) throws
+    -> BackupSchedule.Action
+  {
+    schedule = try #require(BackupSchedule(try JSONValue(parsing: Bytes(schedule.json.text()))))
+    return schedule.decide(settings, revision: revision, now: time(minutes: minutes))
+  }
+
+  private mutating func succeed(at minutes: Int64) {
+    schedule.begin(settingsRevision: 0, now: time(minutes: minutes))
+    schedule.succeed(.init(time: time(minutes: minutes), location: "/b", sizeBytes: 1))
+  }
+
+  @Test mutating func `is due at first, after 12 hours, and once after a long outage`() throws {
+    #expect(try decide(at: 0) == .backUp)
+    succeed(at: 0)
+    #expect(try decide(at: 719) == .wait)
+    #expect(try decide(at: 720) == .backUp)
+    #expect(try decide(at: 500_000) == .backUp)
+    succeed(at: 500_000)
+    #expect(try decide(at: 500_001) == .wait)
+  }
+
+  @Test mutating func `does not wait for a time in the future`() throws {
+    succeed(at: 500_000)
+    #expect(try decide(at: 10) == .backUp)
+    schedule.begin(settingsRevision: 0, now: time(minutes: 500_000))
+    #expect(try decide(at: 10) == .backUp)
+  }
+
+  @Test mutating func `backs off from one minute to one hour, also after a crash`() throws {
+    var attempts: [Int64] = []
+    for minute in Int64(0)..<250 where try decide(at: minute) == .backUp {
+      attempts.append(minute)
+      schedule.begin(settingsRevision: 0, now: time(minutes: minute))
+      if minute < 20 { schedule.fail("no space", now: time(minutes: minute)) }
+    }
+    #expect(attempts == [0, 1, 3, 7, 15, 31, 63, 123, 183, 243])
+    #expect(try decide(at: 244, revision: 7) == .backUp)
+    succeed(at: 244)
+    #expect(schedule.record.lastFailure == nil)
+  }
+
+  @Test mutating func `repeats only the upload, unless the file is outdated`() throws {
+    schedule.begin(settingsRevision: 0, now: time(minutes: 0))
+    schedule.awaitUpload(of: "/b", now: time(minutes: 0))
+    schedule.fail("no route", now: time(minutes: 0))
+    #expect(try decide(at: 1) == .upload(path: "/b"))
+    #expect(try decide(at: 720) == .backUp)
+    #expect(try decide(at: 1, revision: 7) == .backUp)
+  }
+
+  @Test mutating func `records that it is off, and since when it is on`() throws {
+    settings.isEnabled = false
+    #expect(try decide(at: 0) == .wait)
+    #expect(schedule.record.interval == nil)
+    settings.isEnabled = true
+    #expect(try decide(at: 9000) == .backUp)
+    #expect(schedule.record.since == time(minutes: 9000))
+  }
+
+  @Test func `invalid settings do not fall back to the defaults`() throws {
+    var settings = BackupSettings()
+    settings.passphrase = Bytes([0, 0xFF])
+    settings.s3 = .init(
+      location: try #require(S3Location("s3://bucket/a/")),
+      access: S3Access(endpoint: "e", region: "r", accessKeyID: "i", secretAccessKey: "s"))
+    #expect(BackupSettings(settings.json) == settings)
+    for field in ["enabled", "intervalSeconds", "retention", "volumes", "passphraseHex", "s3"] {
+      var object = try #require(settings.json.object)
+      object[field] = -1
+      #expect(BackupSettings(.object(object)) == nil)
+    }
+  }
+}
+
+@Suite struct `Backup retention` {
+  private let series = BackupSeries(.scheduled, host: "c1", clusterID: "0a1b2c3d")
+
+  private func name(_ minutes: Int64) -> String {
+    series.name(at: time(minutes: minutes), .archive)
+  }
+
+  @Test func `deletes only the oldest files of its own series`() {
+    #expect(name(0) == "scheduled-c1-0a1b2c3d-20260131T120000Z.tar")
+    let encrypted = series.name(at: time(minutes: -1), .encryptedArchive)
+    let others = [
+      "scheduled-c2-0a1b2c3d-20200131T120000Z.tar", "scheduled-c1-ffffffff-20200131T120000Z.tar",
+      "pre-upgrade-c1-0a1b2c3d-20200131T120000Z.tar", "scheduled-c1-0a1b2c3d-keep.tar",
+      "scheduled-c1-0a1b2c3d-20200131T120000Z.tar.keep",
+      "scheduled-c1-0a1b2c3d-20201331T120000Z.tar",
+    ]
+    let names = others + [name(2), name(0), encrypted, name(1)]
+    #expect(series.expired(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
+  }
+
+  @Test func `deletes nothing if the new backup is missing`() {
+    #expect(series.expired(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
+  }
+
+  @Test(arguments: UInt64(0)..<20)
+  func `keeps the latest backups after the clock has jumped`(seed: UInt64) {
+    var random = PRNG(seed: seed)
+    let retention = 1 + random.below(5)
+    var (minutes, sinceJump) = (Int64(0), [String]())
+    var files: Set<String> = []
+    for step in 1...100 {
+      if random.below(8) == 0 {
+        minutes += Int64(random.below(2_000_000)) - 1_000_000
+        sinceJump = []
+      }
+      minutes += 720
+      files.insert(name(minutes))
+      sinceJump.append(name(minutes))
+      files.subtract(
+        series.expired(among: Array(files), newest: name(minutes), retention: retention))
+      #expect(files.count == min(step, retention))
+      #expect(files.isSuperset(of: sinceJump.suffix(retention)))
+    }
+  }
+}

@@ -1,0 +1,201 @@
+"""Scheduled backups, the backup before an upgrade, and copies of volumes. s3_backups.py tests S3."""
+
+import json
+import subprocess
+
+import lab
+import test_backups
+from test_backups import DIRECTORY, read, write
+
+UPGRADE = "cd /usr/local/bin; cp keelson new; echo >> new; mv new keelson"
+
+
+def record(host, name):
+    return json.loads(host.run(f"keelson store get /cluster/backups/{name} --print-value-only") or "{}")
+
+
+def files(host, directory=f"{DIRECTORY}/backups"):
+    return host.run(f"ls {directory}").split()
+
+
+def claim(name, size="32Mi"):
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
+            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}}
+
+
+def stateful_set(name, script, claims, **options):
+    main = options.pop("main", {}) | {"volumeMounts": [{"name": each, "mountPath": f"/{each}"} for each in claims]}
+    pod = lab.pod(name, script, main=main, **options,
+                  volumes=[{"name": each, "persistentVolumeClaim": {"claimName": each}} for each in claims])
+    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name}, "spec": {
+        "selector": {"matchLabels": {"app": name}},
+        "template": {"metadata": {"labels": {"app": name}}, "spec": pod["spec"]}}}
+
+
+def create(host, *objects):
+    host.kubectl("create", "-f-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+
+class Schedule(test_backups.Case):
+    @lab.slow(30)
+    def test_a_single_host_keeps_its_newest_backups_and_reports_failures(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1")
+        self.assertRegex(host.run("keelson backups config"), r"Schedule: +on\nInterval: +12h0m0s\nRetention: +5\n")
+        self.assertFalse((host.disk / "backups").exists())
+        for flags in "--interval 5s", "--retention 0", "--schedule no", f"--directory {DIRECTORY}/x", "--s3-region x":
+            self.assertIn(flags.split()[0], host.fails(f"keelson backups config {flags}"))
+        # A change makes the supervisor check the schedule at once.
+        host.run("keelson backups config --retention 2")
+        first = lab.until(lambda: record(host, "localhost").get("lastSuccess"), host.logs)["location"]
+        host.run(f"keelson backup --verify {first}; cp {first} {first}.keep; touch {first}.0.partial; echo secret > /key")
+        self.assertNotIn("secret", host.run("keelson backups run; keelson backups config --passphrase-file /key"))
+        host.run("keelson backups run")
+        kept, older, newer = files(host)
+        self.assertEqual(f"{DIRECTORY}/backups/{kept}", f"{first}.keep")
+        self.assertIn(older, host.run("keelson backups"))
+        self.assertRegex(host.run(f"keelson backup --verify {DIRECTORY}/backups/{newer} --passphrase-file /key"),
+                         "Encrypted: +yes")
+
+        host.run("mkdir /small; mount -t tmpfs -o size=100m small /small; keelson backups config --directory /small"
+                 " --retention 1 --passphrase-file ''; keelson backups run; fallocate -l 92m /small/filler")
+        before = files(host, "/small")
+        self.assertIn("not enough disk space", host.fails("keelson backups run"))
+        self.assertIn("not enough disk space", record(host, "localhost")["lastFailure"]["message"])
+        self.assertEqual(files(host, "/small"), before)
+        self.assertIn("use --skip-backup", host.fails(f"{UPGRADE}; keelson upgrade apply"))
+        self.assertFalse((host.disk / "previous").exists())
+        host.run("rm /small/filler; keelson upgrade apply; keelson backups run; keelson backups config --schedule off")
+        self.assertEqual([name[:9] for name in files(host, "/small")], ["pre-upgra", "scheduled"])
+        lab.until(lambda: record(host, "localhost")["intervalSeconds"] == 0, host.logs)
+        self.assertNotIn("lastFailure", record(host, "localhost"))
+        self.assertNotRegex(host.run(f"{UPGRADE}; keelson upgrade apply --skip-backup"), "backup +saved")
+        self.assertRegex(host.run("keelson down --purge"), f"backups deleted +{DIRECTORY}/backups")
+
+    @lab.slow(100)
+    def test_hosts_share_the_settings_and_keep_their_backups_through_a_reset(self):
+        c1, c2, s1, n1 = self.machines("c1", "c2", "s1", "n1")
+        c1.run("keelson init")
+        for host, roles in (c2, "all"), (s1, "store"), (n1, "node"):
+            host.join(c1, roles)
+        c2.run("keelson backups config --interval 1m --directory /srv/new/backups/")
+        self.assertIn("permission denied", n1.fails("keelson store get /backup-settings"))
+        self.assertRegex(c1.run("keelson backups run"), r"/srv/new/backups/scheduled-c1-\w+-\w+\.tar")
+        self.assertIn("saved in", s1.run(f"{UPGRADE}; keelson upgrade apply"))
+        s1.run(f"keelson store snapshot status {DIRECTORY}/backups/pre-upgrade-s1-*.db")
+        first = lab.until(lambda: record(n1, "c2").get("lastSuccess"), c2.logs)
+        lab.until(lambda: record(n1, "c2")["lastSuccess"] != first, c2.logs, 150)
+        c2.run("keelson backups config --directory ''; keelson backups run")
+        before = [name for name in files(c2) if name.endswith(".tar")]
+        self.assertIn("backups kept", c2.run("keelson reset"))
+        self.assertLessEqual(set(before), set(files(c2)))
+
+
+class Volumes(test_backups.Case):
+    DESCRIBE = """python3 -c 'import os, sys, zlib
+os.chdir(sys.argv[1])
+for name in [b".", *sorted(os.listdir(b"."))]:
+    s = os.lstat(name)
+    attributes = {a: os.getxattr(name, a) for a in sorted(os.listxattr(name, follow_symlinks=False))}
+    data = os.readlink(name) if os.path.islink(name) else os.path.isfile(name) and zlib.crc32(open(name, "rb").read())
+    print(name, s.st_mode, s.st_uid, s.st_gid, s.st_nlink, s.st_mtime_ns, s.st_blocks < 999, attributes, data)' """
+    FILL = """touch $(printf 'not\\377utf8'); echo x > file; ln file hard; ln -s /etc/passwd soft; mkfifo fifo; mkdir dir
+        truncate -s 64m sparse; echo x >> sparse; chown 1234:5678 file .; chmod 4750 file; chmod 2770 .
+        python3 -c 'import os, struct
+os.setxattr("file", "user.note", b"a\\0b")
+os.setxattr("file", "security.capability", struct.pack("<5I", 0x2000000, 1024, 0, 0, 0))
+entries = (1, 7, -1), (2, 5, 4321), (4, 5, -1), (16, 5, -1), (32, 0, -1)
+os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *e) for e in entries))'"""
+
+    def data(self, control, name):
+        volume = control.kubectl("get", "pvc", name, "-ojsonpath={.spec.volumeName}")
+        return control.kubectl("get", "pv", volume, "-ojsonpath={.spec.local.path}")
+
+    def start(self, control, node, **options):
+        """Starts a pod that appends each number first to the volume `a`, and then to `b`."""
+        script = "[ -e /a/log ] && exec sleep 3600; while :; do i=$((i+1)); echo $i >> /a/log; echo $i >> /b/log; usleep 500; done"
+        create(control, claim("a"), claim("b"), claim("files"), stateful_set("pair", script, ["a", "b"], **options),
+               stateful_set("idle", "exec sleep 3600", ["files"]))
+        for name in "pair", "idle":
+            control.kubectl("rollout", "status", f"statefulset/{name}")
+        self.assertEqual(control.kubectl("get", "pods", "-ojsonpath={..nodeName}").split(), [node.name] * 2)
+
+    @lab.slow(60)
+    def test_volumes_return_on_another_host_with_their_attributes(self):
+        control, node, new = self.machines("c1", "n1", "new")
+        control.run("keelson init --roles store,control-plane")
+        node.join(control)
+        self.start(control, node)
+        node.run(f"cd {self.data(control, 'files')}; {self.FILL}")
+        expected = node.run(self.DESCRIBE + self.data(control, "files"))
+        control.run("keelson backup /plain.tar; keelson backup /backup.tar --volumes")
+        self.assertIn("without --volumes", control.fails("keelson restore /plain.tar --volumes --yes"))
+        self.assertIn("its node n1 is running", control.run("keelson restore /backup.tar --volumes-only"))
+        write(new, "/backup.tar", read(control, "/backup.tar"))
+        node.power_off()
+        self.assertIn("cannot back up the volumes on the node n1", control.fails("keelson backup /x.tar --volumes"))
+        control.run("! ls /x.tar*")
+        control.power_off()
+
+        self.assertIn("node role", new.fails("keelson restore /backup.tar --volumes --roles store,control-plane"))
+        self.assertFalse((new.disk / "cluster.json").exists())
+        new.run("keelson restore /backup.tar --volumes --roles all")
+        logs = lab.until(lambda: new.kubectl("exec", "pair-0", "--", "tail", "-qn1", "/a/log", "/b/log", check=False),
+                         lambda: new.kubectl("describe", "pods"))
+        first, second = map(int, logs.split())
+        self.assertIn(first - second, (0, 1))
+        path = self.data(new, "files")
+        self.assertEqual(new.run(self.DESCRIBE + path), expected)
+        self.assertIn("No space left", new.fails(f"head -c 40m /dev/zero > {path}/large"))
+        new.run(f"rm {path}/large; echo newer > {path}/file")
+        self.assertIn("kept the existing data", new.run("keelson restore /backup.tar --volumes-only"))
+        self.assertEqual(new.run(f"cat {path}/file"), "newer\n")
+
+    @lab.slow(60)
+    def test_a_frozen_pod_is_always_thawed_and_never_restarted(self):
+        host, = self.machines("m1")
+        host.run("keelson init")
+        probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 3, "failureThreshold": 1}
+        self.start(host, host, main={"livenessProbe": probe})
+        volume = self.data(host, "a")
+        write(host, "/usr/local/bin/cp", b'#!/bin/sh\ncase "$*" in *%s*) touch /copying; while [ -e /hold ]; do sleep 0.1; done;; esac\n'
+              b'exec /usr/bin/cp "$@"\n' % volume.encode())
+
+        def size():
+            return int(host.run(f"stat -c %s {volume}/log"))
+
+        def begin():
+            host.run("chmod +x /usr/local/bin/cp; rm -f /copying; touch /hold")
+            backup = self.enterContext(subprocess.Popen(
+                host.command("echo $$ > /client; exec keelson backup /backup.tar --volumes --overwrite"),
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            self.addCleanup(host.run, "rm -f /hold")
+            lab.until(lambda: host.run("ls /").count("copying"), host.logs)
+            return backup, size()
+
+        backup, frozen = begin()
+        counts = ["get", "events", "--field-selector=reason=Unhealthy", "-ojsonpath={.items[*].message}"]
+        lab.until(lambda: "the pod is frozen" in host.kubectl(*counts), "a probe of the frozen pod")
+        self.assertEqual(size(), frozen)
+        host.run("rm /hold")
+        self.assertEqual(backup.wait(), 0)
+        for victim in "kill -9 $(cat /client); rm /hold", f"kill -9 $(cut -d' ' -f1 {DIRECTORY}/run/m1.pid)":
+            backup, frozen = begin()
+            host.run(victim)
+            self.assertNotEqual(backup.wait(), 0)
+            lab.until(lambda frozen=frozen: size() > frozen, host.logs)
+            lab.until(lambda: not (host.disk / "nodes/m1/snapshot").exists(), host.logs)
+
+        # Without a supervisor, no new agent can thaw the pod.
+        lab.until(host.is_sound, host.logs)
+        backup, frozen = begin()
+        host.run(f"kill -9 $(cut -d' ' -f1 {DIRECTORY}/run/supervise.lock {DIRECTORY}/run/m1.pid)")
+        lab.until(lambda: size() > frozen, host.logs)
+        host.run("rm /hold; keelson up; keelson backup /backup.tar --volumes --overwrite")
+        self.assertEqual(host.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0")
+
+        token = host.kubectl("create", "token", "default").strip()
+        host.kubectl("create", "clusterrolebinding", "all", "--clusterrole=cluster-admin", "--serviceaccount=default:default")
+        lab.until(lambda: "only the control plane" in lab.run(
+            "curl", "-sk", "-XPOST", f"-HAuthorization: Bearer {token}", f"https://{host.address}:10250/volumes/x").stdout,
+            "the refusal")
