@@ -227,7 +227,7 @@ binary to remove its pods, mounts and firewall rules. If you started node agents
 | Command | Effect |
 |---|---|
 | `apt-get remove keelson` | Stops and disables the units, and stops the cluster in `/var/lib/keelson`. Keeps all data. |
-| `apt-get purge keelson` | Also deletes that cluster's store data and private keys, `/etc/default/keelson` and `/etc/keelson/*.conf`. Keeps volumes and add-on data, and prints their paths. |
+| `apt-get purge keelson` | Also deletes that cluster's store data and private keys, `/etc/default/keelson` and `/etc/keelson/*.conf`. Keeps volumes, add-on data and backups, and prints their paths. |
 
 `apt-get purge` fails while anything is mounted inside `/var/lib/keelson`. If you installed from the archive, stop the
 cluster and delete the unpacked files, which `tar -tf` lists.
@@ -1931,6 +1931,8 @@ Each host of a multi-host cluster runs a host agent, the process named `keeper`.
 | `/election/<reconciler>/<lease>` | A candidate in a reconciler's leader election; the candidate with the oldest key is the leader | Controller managers, schedulers | Other candidates; API servers, for `componentstatuses` |
 | `/cluster/hosts/<name>` | A host's address, roles and pod CIDR | `keelson init`, `keelson join`, host agents on control plane hosts | Host agents |
 | `/cluster/removed-hosts/<uid>` | Empty: records that the host was removed or replaced | `keelson reset`, `keelson hosts remove`, control plane hosts | All hosts |
+| `/cluster/backups/<host>` | The last success and failure of the host's scheduled backups | That control plane host | All hosts |
+| `/backup-settings` | The settings of scheduled backups, with the passphrase and the S3 credentials | `keelson backups config` | Store and control plane hosts |
 | `/cluster/authorities` | The certificate authorities (CAs), with encrypted private keys | Control plane hosts | Host agents |
 | `/join-tokens/<id>` | Leased: a join token's roles and the hash of its secret | `keelson token` | Host agents on control plane hosts |
 | `/page/{links,sessions}/<hash>` | Leased: the credentials of a dashboard login link or session, encrypted with that link's or session's secret | API servers | API servers |
@@ -6442,6 +6444,7 @@ the directory, and `rm -r` would delete their files too.
 | `cluster.json` | Saved configuration: store members, nodes, ports, and node and network settings |
 | `client.json` | Store endpoints and client certificate paths. Read by `keelson store`, `apply`, `get`, `delete`, `why` and standalone controllers (`keelson help sidecars`). |
 | `servers.json` | Store and control plane hosts of a multi-host cluster |
+| `backups` | Scheduled backups, and backups from before upgrades: `keelson help scheduled-backups` |
 | `previous` | The binary and command lines from before the last upgrade, used for rollback |
 | `run` | PID files, the command line of each process, and the nodes' network namespaces |
 
@@ -6456,6 +6459,7 @@ the directory, and `rm -r` would delete their files too.
 | `fleet` | Set up and upgrade many hosts over SSH from an inventory file |
 | `upgrades` | Upgrade a running cluster, and roll back |
 | `backups` | Back up a cluster, and restore it on the same host or a new one |
+| `scheduled-backups` | Backup schedule and retention, S3-compatible storage, and backups of volumes |
 | `nodes` | Node labels, reserved resources, eviction, shutdown, reboot and failure |
 | `logging` | Container log files, log rotation and log collectors |
 | `why` | Find out why a pod, workload or deletion is stuck |
@@ -6498,11 +6502,10 @@ kubectl get nodes
 
 ## Backups
 
-- `keelson store snapshot save FILE` runs on a schedule, and the files are copied off the host (`keelson help backups`).
-- Snapshots are stored securely. They contain Secrets and are not encrypted.
-- You have a secure copy of `pki` and `cluster.json` from the cluster directory. Snapshots contain neither.
-- You back up PersistentVolumes and add-on data separately. Each volume is stored on only one host, and a store snapshot
-  includes neither volumes nor add-on data.
+- Scheduled backups go to S3 or to another machine's disk (`keelson help scheduled-backups`).
+- Backups are encrypted, and the passphrase is stored outside the cluster. They contain Secrets and private keys.
+- Backups include volumes (`--volumes`), or you back them up separately. Each volume is stored on only one host.
+- You back up add-on data separately.
 - You have tested a restore.
 
 ## Security
@@ -7308,11 +7311,12 @@ First install the new version over the old one (`keelson help install`). Running
 apply the upgrade:
 
 ```sh
-keelson store snapshot save before-upgrade.db    # back up the store
-keelson upgrade plan                             # list the outdated processes and check the prerequisites
-keelson upgrade apply                            # replace the processes one at a time
-keelson version                                  # show the version of each running component
+keelson upgrade plan     # list the outdated processes and check the prerequisites
+keelson upgrade apply    # take a backup, and replace the processes one at a time
+keelson version          # show the version of each running component
 ```
+
+If the backup fails, nothing is upgraded, unless you use `--skip-backup` (`keelson help scheduled-backups`).
 
 If `keelson upgrade apply` is interrupted, run it again.
 
@@ -7436,7 +7440,8 @@ keelson restore /srv/backup.tar    # on a host of the cluster, or on a new host
 ```
 
 Both commands also work for `keelson up` and `keelson store up`. For standalone store members and etcd snapshots, see
-`keelson help snapshots`. On this page, `DIR` is the cluster directory.
+`keelson help snapshots`. For scheduled backups, S3 and volumes, see `keelson help scheduled-backups`. On this page,
+`DIR` is the cluster directory.
 
 ## Back up
 
@@ -7458,7 +7463,7 @@ add-ons' settings, `cluster.json`, `registries.yaml` and `scheduler.yaml`. It do
 
 | Not in a backup | Location | If it is lost |
 |---|---|---|
-| Data in PersistentVolumes | `DIR/nodes/NODE/volumes`, and any `hostPath` directories | The PVCs are restored without their data |
+| Data in PersistentVolumes, unless you use `--volumes` | `DIR/nodes/NODE/volumes`, and any `hostPath` directories | The PVCs are restored without their data |
 | Add-on data, such as metrics and registry images | `DIR/addons/NAME/data` | The add-ons start without it |
 | Container images | `DIR/images` | Nodes pull the images again; you must import or build local images again |
 | Pod logs and `emptyDir` volumes | `DIR/nodes/NODE` | Pods start without them |
@@ -7560,6 +7565,140 @@ index (little-endian, 64 bits).
 - A restore needs as much memory as a store member. For an encrypted store, it also keeps the snapshot in memory.
 - A backup has the add-on settings and the store encryption key of only the host that wrote it.
 - PersistentVolumes contain the path of the cluster directory. To use copied volumes, restore to the same path.
+
+"""#),
+  ManualPage(topic: "scheduled-backups", aliases: [], chapter: "Operations", title: "Schedule backups, use S3 and back up volumes", text: #"""
+# Schedule backups, use S3 and back up volumes
+
+Each control plane host backs up the cluster every 12 hours, and keeps the last 5 backups in `DIR/backups`. `DIR` is the
+cluster directory. These backups are lost with the host, and do not contain volumes. To survive the loss of every host,
+run this on a control plane host:
+
+```sh
+export AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=SECRET AWS_ENDPOINT_URL=https://s3.example.com
+keelson backups config --s3 s3://my-bucket/prod/ --volumes --passphrase-file /root/key
+keelson backups run      # take a backup now, to test the settings
+keelson backups list     # list the backups on this host and in S3
+```
+
+Keep the passphrase and the credentials outside the cluster. To restore on a new host, set the same variables and run:
+
+```sh
+keelson restore s3://my-bucket/prod/ --volumes --passphrase-file /root/key
+```
+
+For the contents of a backup and the other steps of a restore, see `keelson help backups`.
+
+## Settings
+
+`keelson backups config` prints the settings. Its flags change them for all hosts.
+
+| Flag | Description | Default |
+|---|---|---|
+| `--schedule on\|off` | Whether hosts take scheduled backups | `on` |
+| `--interval DURATION` | Time between backups, at least `1m` | `12h` |
+| `--retention COUNT` | Number of backups that each host keeps, locally and in S3 | 5 |
+| `--directory PATH` | Directory on each host, outside `DIR` | `DIR/backups` |
+| `--volumes` | Include the data of PersistentVolumes; `--volumes=false` turns this off | off |
+| `--passphrase-file FILE` | Encrypt the backups with the file's contents | off |
+| `--s3 s3://BUCKET/PREFIX` | Also upload each backup | off |
+
+An empty value, as in `--s3 ""`, restores the default of `--directory`, `--passphrase-file` and `--s3`. The settings,
+including the passphrase and the S3 credentials, are in the store key `/backup-settings`. Only store and control plane
+hosts can read that key.
+
+## Schedule and retention
+
+A host checks once a minute whether a backup is due, starting five minutes after `keelson up`. A host that was off
+takes one backup when it returns. If its clock is set back to before the last backup, it takes a new one.
+
+A failed backup is retried after one minute. The delay doubles up to one hour. If only the upload failed, the host
+uploads the same file again. `keelson backups list` and `logs/supervise.log` show the error.
+
+Older backups are deleted only after a new one has been verified in the same destination. Keelson deletes only files
+named `scheduled-HOST-ID-TIME` with this host's name and ID, so you can rename a backup to keep it. A backup fails
+instead of leaving less than 1 GiB free, or 10% on a disk smaller than 10 GiB.
+
+`keelson reset` and `apt-get purge` keep `DIR/backups`. `keelson down --purge` and `keelson reset --purge` delete it,
+and ask first if you run them in a terminal. They keep it if `DIR` was not empty when the cluster was created.
+
+## Backup before an upgrade
+
+`keelson upgrade apply` first writes `pre-upgrade-HOST-ID-TIME` to the backup directory, even if the schedule is off.
+These backups have their own retention count, contain no volumes and are not uploaded. If the backup fails, nothing is
+upgraded; `--skip-backup` overrides this. A store host without a control plane writes an unencrypted store snapshot to
+`DIR/backups` instead (`keelson help snapshots`).
+
+## S3-compatible storage
+
+```sh
+keelson backup s3://my-bucket/manual/today.tar
+keelson backups list s3://my-bucket/manual/
+keelson restore s3://my-bucket/manual/today.tar
+```
+
+If the URL ends with a slash, `keelson backup` chooses a name, and `keelson restore` uses the last uploaded `.tar` or
+`.tar.enc` object directly below that prefix. Give each cluster its own prefix.
+
+| Flag | Environment variable | Default |
+|---|---|---|
+| | `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` | Required |
+| | `AWS_SESSION_TOKEN` | None |
+| `--s3-endpoint` | `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL` | Amazon S3 |
+| `--s3-region` | `AWS_REGION`, `AWS_DEFAULT_REGION` | `us-east-1` |
+| `--s3-ca-file` | `AWS_CA_BUNDLE` | The system's CAs |
+
+`keelson backups config --s3` saves these values, so run it again to change any of them. Requests use path-style URLs
+and the same proxy variables as image pulls (`keelson help images`).
+
+The credentials must allow listing the bucket, and reading, writing and deleting objects. Each upload is downloaded
+again to verify it. Files above 8 MiB are uploaded in parts. A host that is killed cannot abort its upload, so add a
+lifecycle rule to the bucket that removes incomplete multipart uploads. A restore downloads the backup to `$TMPDIR`, or
+to `/var/tmp`.
+
+## Volumes
+
+```sh
+keelson backup backup.tar --volumes
+keelson restore backup.tar --volumes         # restore the cluster and its volumes
+keelson restore backup.tar --volumes-only    # restore missing volumes in a running cluster
+```
+
+For each volume, the node freezes the pods that use it, copies the files on its own disk, and thaws the pods. It then
+sends the copy through the kubelet API. The copy is crash-consistent: it has the files as they would be if the pods had
+been killed. Volumes that share a pod are copied together. Owners, modes, links, extended attributes and sparse files
+are preserved. The backup fails if a node with volumes is unreachable or runs a version that cannot copy them.
+
+**A frozen pod does not respond to requests.** The freeze lasts as long as the local copy, which is fast if the volume
+is a plain directory on a file system with reflinks. After 10 minutes, the backup fails. Probes do not count during
+the freeze. The pods are thawed even if the backup command or the node agent is killed.
+
+A restore decides for each volume:
+
+| State of the volume | Result |
+|---|---|
+| Its node is running on another host | Unchanged, because that node has newer data |
+| Its data exists on this host | The data is kept. To replace it, run `keelson down`, move `DIR/nodes/NODE/volumes/NAME` away, run `keelson up`, and restore with `--volumes-only`. |
+| Otherwise | Restored on this host, with its size limit. The PersistentVolume's node affinity changes to this host. |
+
+Pods that use a moved volume on its old node are deleted, so that their controllers replace them. Recreate pods without
+a controller yourself. **Use `--volumes` only after all surviving nodes are running.** If a node returns later, its
+newer data stays on its disk, but the PVC uses the restored copy.
+
+In the archive, `volumes/index.json` lists the volumes, and each `volumes/NUMBER.tar` is a tar file with a `NAME/data`
+directory for each volume.
+
+## Limits
+
+- Only volumes that Keelson provisioned are copied. For each other bound PersistentVolume, the backup prints a warning.
+- Volumes that share no pod are copied one after another, and after the store.
+- A node needs free space for a copy of the volumes that it copies together. A restore needs space for the restored
+  volumes twice, and puts all of them on one host.
+- With `--volumes`, every control plane host copies all volumes in each interval.
+- Keelson does not read AWS profiles or instance metadata.
+- A host takes scheduled backups only after it has been upgraded to a version that has them. `keelson store up` takes
+  none. Upgrading with `keelson down` and `keelson up`, or with `keelson up --restart`, takes no backup first.
+- Retention does not delete the backups of a host that was removed or replaced.
 
 """#),
   ManualPage(topic: "nodes", aliases: ["budgets"], chapter: "Operations", title: "Node maintenance, eviction and failure", text: #"""
@@ -8121,6 +8260,7 @@ actual port.
 | `/healthz` | `ok` | `healthz` or `proxy` |
 | `/containerLogs/NAMESPACE/POD/CONTAINER` | A container's log | `proxy` |
 | `/exec/...`, `/attach/...`, `/portForward/...` | Streams to a pod | `proxy`, with the verb `create` |
+| `POST /volumes/NAME` | A copy of a volume (`keelson help scheduled-backups`) | None: only the API server's client certificate is accepted |
 
 All paths except `/exec`, `/attach` and `/portForward` require the RBAC verb `get`. Unlike in Kubernetes, `get` on
 `nodes/proxy` never allows running commands. However, this permission exposes the specs and logs of all pods on the
