@@ -17,6 +17,10 @@ from machines import Machine
 
 DIRECTORY = "/var/lib/keelson"
 SAMPLES = machines.HERE.parents[2] / "Fixtures/backups"
+CLAIM = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "256Mi"}}}}
+WITH_CLAIM = {"main": {"volumeMounts": [{"name": "data", "mountPath": "/data"}]},
+              "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
 
 
 def read(machine, path):
@@ -180,13 +184,10 @@ class MultiHost(Case):
         for host, roles in (c2, "all"), (c3, "all"), (n1, "node"), (n2, "node"):
             host.join(c1, roles)
         n1.run("keelson image load", input=postgresql_image(), text=False)
-        c1.kubectl("create", "-f-", input=json.dumps({
-            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
-            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "256Mi"}}}}))
+        c1.kubectl("create", "-f-", input=json.dumps(CLAIM))
         c1.kubectl("create", "-f-", input=json.dumps(lab.pod(
             "db", "[ -e $PGDATA ] || initdb --no-sync; exec postgres -k ''", image="postgres:15",
-            main={"volumeMounts": [{"name": "data", "mountPath": "/data"}]}, nodeSelector={"kubernetes.io/hostname": "n1"},
-            volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}])))
+            nodeSelector={"kubernetes.io/hostname": "n1"}, **WITH_CLAIM)))
 
         def sql(control, statement, **options):
             return control.kubectl("exec", "db", "--", "psql", "-AtXc", statement, **options).strip()
@@ -275,6 +276,23 @@ class MultiHost(Case):
         restore(second)
         second.power_off()
         restore(self.enterContext(Machine("third", second.number)))
+
+    @lab.slow(40)
+    def test_why_says_that_the_data_of_a_restored_claim_is_missing(self):
+        host, = self.machines("c1")
+        host.run("keelson init")
+        host.kubectl("create", "-f-", input=json.dumps(CLAIM))
+        host.kubectl("create", "-f-", input=json.dumps(lab.pod("user", **WITH_CLAIM)))
+        host.kubectl("wait", "pod/user", "--for=condition=Ready", "--timeout=60s")
+        host.run("keelson backup /backup.tar")
+        host.kubectl("delete", "pod/user", "pvc/data")
+        lab.until(lambda: not list(host.disk.glob("nodes/c1/volumes/pvc-*")), "the volume's deletion")
+        host.run("keelson restore /backup.tar --yes")
+        for name in "pvc/data", "pod/user":
+            def why(name=name):
+                return lab.run(*host.command(f"keelson why {name}"), check=False).stdout
+
+            lab.until(lambda: re.search("volume data in .* is missing", why()), why)
 
     @lab.slow(45)
     def test_an_interrupted_restore_is_finished_by_running_it_again(self):

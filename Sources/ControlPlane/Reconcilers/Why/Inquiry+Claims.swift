@@ -9,11 +9,18 @@ extension Inquiry {
   func explain(claim: VolumeClaim, asksPods: Bool) -> Explanation {
     let (title, volume) = (claim.object.title, "persistentvolume/\(claim.volumeName)")
     switch claim.phase {
-    case "Bound": return Explanation("\(title) is bound to \(volume)")
+    case "Bound":
+      let report = volumeProblem(of: claim.object).map { ", but its node has reported: \($0)" }
+      return Explanation("\(title) is bound to \(volume)" + (report ?? ""))
     case "Lost":
       return Explanation("\(title) is lost", "\(volume) was deleted or is bound to another PVC")
     default: return obstacle(to: claim, asksPods: asksPods).causing("\(title) is Pending")
     }
+  }
+
+  /// Returns the latest problem that a node has reported for a claim's volume.
+  func volumeProblem(of claim: StoredObject) -> String? {
+    warning(about: claim, reasons: ["VolumeConditionAbnormal"])
   }
 
   private func obstacle(to claim: VolumeClaim, asksPods: Bool) -> Explanation {

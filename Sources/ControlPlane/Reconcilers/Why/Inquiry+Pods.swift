@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import ReconcilerKit
@@ -58,7 +59,10 @@ extension Inquiry {
     }
     guard behind.isRunning else {
       let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
-      let message = behind.waitingMessage ?? warning(about: pod, reasons: reasons)
+      var message = behind.waitingMessage ?? warning(about: pod, reasons: reasons)
+      if message?.contains(bytes: "hostPath type check failed") == true {
+        message = pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first ?? message
+      }
       return message.map { Explanation("\(behind.title) cannot be set up", $0) }
         ?? Explanation("\(behind.title) is being created, or its image is being pulled")
     }
