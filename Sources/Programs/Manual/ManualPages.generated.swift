@@ -7181,6 +7181,8 @@ If a majority of the store members is permanently lost (loss of quorum):
 2. On the host of the chosen member, run `keelson down`, then `keelson up --force-new-cluster`.
 3. Run `keelson hosts remove NAME` for each lost host. See also `keelson help members`.
 
+If no store member survives, run `keelson restore FILE` on a new host (`keelson help backups`).
+
 ## Firewall ports
 
 In iptables, ufw and firewalld, Keelson opens the following ports to traffic from the cluster's hosts
@@ -7536,7 +7538,7 @@ objects again, without a restart. The revision is derived from the clock, so rep
 | The CAs were rotated | A host of the cluster keeps the new CAs. A new host has the old ones, so nodes that use the new CAs must run `keelson reset --force` and join with a token from `keelson token create --replace NAME`. |
 | A pod was created | Its node stops the pod. |
 | A PVC was created | The PVC is gone, but the node keeps the volume's data. To reattach it, see `keelson help storage`. |
-| A PVC was deleted | The PVC is restored without its data. |
+| A PVC was deleted | The PVC is restored without its data, and `keelson why` says so. |
 
 `keelson hosts` shows a host that joined after the backup as `not registered` until it reconnects. Its name, address
 and pod CIDR stay reserved unless you run `keelson hosts remove`.
