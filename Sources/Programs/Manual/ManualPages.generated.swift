@@ -1932,6 +1932,7 @@ Each host of a multi-host cluster runs a host agent, the process named `keeper`.
 | `/cluster/hosts/<name>` | A host's address, roles and pod CIDR | `keelson init`, `keelson join`, host agents on control plane hosts | Host agents |
 | `/cluster/removed-hosts/<uid>` | Empty: records that the host was removed or replaced | `keelson reset`, `keelson hosts remove`, control plane hosts | All hosts |
 | `/cluster/backups/<host>` | The last success and failure of the host's scheduled backups | That control plane host | All hosts |
+| `/cluster/backups/<host>/manual` | The last manual backup on the host | That control plane host | All hosts |
 | `/backup-settings` | The settings of scheduled backups, with the passphrase and the S3 credentials | `keelson backups config` | Store and control plane hosts |
 | `/cluster/authorities` | The certificate authorities (CAs), with encrypted private keys | Control plane hosts | Host agents |
 | `/join-tokens/<id>` | Leased: a join token's roles and the hash of its secret | `keelson token` | Host agents on control plane hosts |
