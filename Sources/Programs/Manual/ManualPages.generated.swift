@@ -6646,7 +6646,7 @@ An `info` finding does not affect the exit code. The IDs do not change between r
   if a host runs an older release, the result is `NotChecked`. On a control plane host, the command still checks that
   host's store member and node.
 - A worker node cannot read the heartbeats of other nodes. It reports another worker node that is down as `NotChecked`.
-- A worker node that loses power or has a hung node agent is reported after its heartbeat expires.
+- A hung node agent is reported after its heartbeat expires.
 - The command does not check your workloads (`keelson help why`) or the pod network (`keelson doctor`).
 
 """#),

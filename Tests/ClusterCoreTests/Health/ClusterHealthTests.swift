@@ -109,6 +109,13 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == [isFault ? "VersionSkew" : "VersionsDiffer"])
   }
 
+  @Test mutating func `a closed health port is no fault, unless the kubelet port is closed too`() {
+    snapshot.hosts[3].response = .unreachable("timed out")
+    #expect(snapshot.ids == ["NotChecked"])
+    snapshot.hosts[3].isKubeletPortUnreachable = true
+    #expect(snapshot.ids == ["HostUnreachable"])
+  }
+
   @Test mutating func `a wrong local clock is attributed to the local host`() {
     for index in 1...3 { snapshot.hosts[index].clockOffsetSeconds = -600 }
     let findings = ClusterHealth(snapshot).findings

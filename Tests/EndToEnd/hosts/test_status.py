@@ -220,6 +220,7 @@ class OneControlHost(StatusCase):
         self.follow(n1, self.await_findings(c1, "CertificateInvalid n1")[0], "keelson certs renew")
         self.await_findings(c1)
 
+    @lab.slow(10)
     def test_only_hosts_get_a_report(self):
         self.start("--runtime process")
         def get(*leaf):
@@ -269,7 +270,7 @@ class OneControlHost(StatusCase):
 
 class Backups(StatusCase):
     @lab.slow(20)
-    def test_a_backup_that_is_too_old(self):
+    def test_a_backup_that_is_too_old_or_has_failed(self):
         self.observer, = self.machines("c1")
         self.observer.run("keelson init --runtime process")
         record = json.dumps({"host": "c1", "intervalSeconds": 3600, "since": "2020-01-01T00:00:00Z"})
@@ -278,6 +279,9 @@ class Backups(StatusCase):
         self.await_findings(self.observer)
         later = commands(self.observer, "echo 99999999.0 > /uptime; mount --bind /uptime /proc/uptime", "umount /proc/uptime")
         self.check("too old", later, "BackupTooOld")
+        failed = json.loads(record) | {"lastFailure": {"time": "2020-01-02T00:00:00Z", "message": "no space left"}}
+        self.observer.run("keelson store put /cluster/backups/c1", input=json.dumps(failed))
+        self.assertIn("no space left", self.await_findings(self.observer, "BackupFailed c1")[0]["message"])
 
 
 class FullDisk(StatusCase):

@@ -76,14 +76,21 @@ struct HealthEndpoint: Sendable {
     let sent = Machine.wallTime()
     var observed = ObservedHost(
       name: host.name, address: "\(host.address)", roles: host.roles,
-      response: await request(host, plan: plan))
+      response: await request(host, port: Membership.keeperPort, plan: plan))
     // Reports have a precision of one second.
     observed.measureClock(
       sent: WallTime(milliseconds: sent.milliseconds - 1000), received: Machine.wallTime())
+    if case .unreachable = observed.response, host.roles == .node,
+      plan.roles.contains(.controlPlane),
+      case .unreachable = await request(host, port: Membership.agentPort, plan: plan)
+    {
+      observed.isKubeletPortUnreachable = true
+    }
     return observed
   }
 
-  private func request(_ host: Host, plan: ClusterPlan) async -> ObservedHost.Response {
+  private func request(_ host: Host, port: UInt16, plan: ClusterPlan) async -> ObservedHost.Response
+  {
     let own = TLSCredentials(
       certificateFile: directory.certificate(Leaf.hostFile),
       privateKeyFile: directory.key(Leaf.hostFile))
@@ -94,7 +101,7 @@ struct HealthEndpoint: Sendable {
     do {
       var settings = ChannelSettings(tls: try TLSContext(tls))
       (settings.connectTimeout, settings.handshakeTimeout) = (ClusterStatus.timeout, .seconds(3))
-      let url = try URL("https://\(host.address):\(Membership.keeperPort)\(Self.path.text)")
+      let url = try URL("https://\(host.address):\(port)\(Self.path.text)")
       let response = try await HTTPClient(loop: loop, settings: settings).send(
         "GET", url, timeout: Self.timeout)
       if response.status == .notFound { return .unsupported }

@@ -46,8 +46,8 @@ extension ClusterHealth {
   }
 
   private var backupText: String {
-    guard let records = snapshot.backups else { return "unknown" }
-    let schedule = scheduledBackups.isEmpty && !records.isEmpty ? "; the schedule is off" : ""
+    guard snapshot.backups != nil else { return "unknown" }
+    let schedule = scheduledBackups.isEmpty && lastBackup != nil ? "; no scheduled backups" : ""
     guard let (host, success) = lastBackup else { return "none yet" + schedule }
     return "\(Units.duration(seconds: age(of: success.time))) ago, \(success.location)"
       + (isSingleHost ? "" : " (\(host))") + schedule

@@ -43,6 +43,8 @@ public struct ObservedHost: Sendable {
   public var clockOffsetSeconds: Int64 = 0
   /// Whether the host has a store or control plane role and has not finished joining.
   public var isJoining = false
+  /// Whether the kubelet API's port is unreachable too. Control plane hosts always need that port.
+  public var isKubeletPortUnreachable = false
 
   /// The result of the health request to the host agent.
   public enum Response: Sendable {

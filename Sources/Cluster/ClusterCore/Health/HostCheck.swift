@@ -73,6 +73,12 @@ struct HostCheck {
         .hostUnreachable, "host \(title) is unreachable: \(reason)" + tolerance,
         fix: "start the host and check its network; if it is running, run 'keelson status' there\n"
           + "if it is permanently lost, run 'keelson hosts remove \(host.name)'")
+    case .unreachable(let reason) where host.isKubeletPortUnreachable && heartbeat == true:
+      return finding(
+        .hostUnreachable, "host \(title) is unreachable: \(reason)",
+        fix: "its node sent a heartbeat recently, so the host's address may have changed; run "
+          + "'keelson status' there\notherwise, check that the host is running, and open its TCP "
+          + "ports 6444 and 10250")
     case .unreachable(let reason):
       let fix = "check that the host is running, and that its TCP port 6444 is open to this host"
       guard isControlPlane else { return notChecked(reason, fix: fix) }
