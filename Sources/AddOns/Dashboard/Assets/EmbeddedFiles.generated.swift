@@ -2585,7 +2585,7 @@ dialog {
       flex: 1 0 auto;
       flex-direction: column;
       gap: 2px;
-      padding: 6px 3px;
+      padding: 6px 1px;
       font-size: 10px;
     }
 
@@ -2601,6 +2601,7 @@ dialog {
 .muted { color: var(--muted); }
 .sentence::first-letter { text-transform: uppercase; }
 .clipped { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.wrapped { overflow-wrap: anywhere; }
 .footnote { color: var(--muted); font-size: 12px; }
 .failure { color: var(--danger); }
 
@@ -3701,8 +3702,8 @@ function content({ needsAction, findings, hosts, store, backup }) {
     figures(
       ["Problems", problems, needsAction && "bad"],
       ["Hosts", hosts.length],
-      ["Store leader", store.leader ?? "None", !store.leader && "bad"],
-      ["Member failures tolerated", store.failureTolerance]),
+      ["Leader", store.leader ?? "None", !store.leader && "bad"],
+      ["Tolerance", store.failureTolerance]),
     findings.length > 0
       ? table(["Finding", "Message", "Fix"], findings.map(findingRow))
       : notice("No problems found", "All checks passed."),
@@ -3716,8 +3717,8 @@ function content({ needsAction, findings, hosts, store, backup }) {
 function findingRow({ id, severity, message, fix }) {
   return [
     badge({ tone: TONES[severity], word: id }),
-    h("p.sentence", {}, message),
-    fix.split("\n").map((step) => h("p.muted.sentence", {}, step)),
+    h("p.sentence.wrapped", {}, message),
+    h("div", {}, fix.split("\n").map((step) => h("p.muted.sentence.wrapped", {}, step))),
   ];
 }
 

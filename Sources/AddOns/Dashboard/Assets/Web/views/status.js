@@ -27,8 +27,8 @@ function content({ needsAction, findings, hosts, store, backup }) {
     figures(
       ["Problems", problems, needsAction && "bad"],
       ["Hosts", hosts.length],
-      ["Store leader", store.leader ?? "None", !store.leader && "bad"],
-      ["Member failures tolerated", store.failureTolerance]),
+      ["Leader", store.leader ?? "None", !store.leader && "bad"],
+      ["Tolerance", store.failureTolerance]),
     findings.length > 0
       ? table(["Finding", "Message", "Fix"], findings.map(findingRow))
       : notice("No problems found", "All checks passed."),
@@ -42,8 +42,8 @@ function content({ needsAction, findings, hosts, store, backup }) {
 function findingRow({ id, severity, message, fix }) {
   return [
     badge({ tone: TONES[severity], word: id }),
-    h("p.sentence", {}, message),
-    fix.split("\n").map((step) => h("p.muted.sentence", {}, step)),
+    h("p.sentence.wrapped", {}, message),
+    h("div", {}, fix.split("\n").map((step) => h("p.muted.sentence.wrapped", {}, step))),
   ];
 }
 
