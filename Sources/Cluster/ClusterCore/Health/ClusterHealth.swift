@@ -190,7 +190,7 @@ public struct ClusterHealth: Sendable {
   func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
   private var backupFindings: [Finding] {
-    let fix = "fix the cause; the backup is retried automatically: 'keelson help backups'"
+    let fix = "fix the cause, then run 'keelson backups run' on that host"
     let failures = scheduledBackups.compactMap { record in
       record.lastFailure.map {
         Finding(
@@ -215,8 +215,9 @@ public struct ClusterHealth: Sendable {
         .backupTooOld,
         "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
           + "every \(Units.duration(seconds: interval))",
-        fix: "check the logs on \(scheduledBackups.map(\.host).joined(separator: ", ")): "
-          + "'keelson help backups'")
+        fix:
+          "run 'keelson backups run' on \(scheduledBackups.map(\.host).joined(separator: ", ")), "
+          + "and see 'keelson help scheduled-backups'")
     ]
   }
 }
