@@ -75,6 +75,8 @@ public class Channel {
   private var failure: TLSError?
 
   public let peerAddress: SocketAddress
+  /// Whether the peer has sent any byte. A TCP health check sends none.
+  public private(set) var hasReceived = false
   /// Each TLS record is delivered by itself, rather than all that one read has brought.
   var deliversRecords = false
 
@@ -489,6 +491,7 @@ extension Channel: TCPConnectionDelegate {
   }
 
   public func received(_ bytes: Bytes, on connection: TCPConnection) {
+    hasReceived = true
     guard let session else {
       if state == .connecting { transportOpened() }
       if state == .open { hearReceived(bytes) }

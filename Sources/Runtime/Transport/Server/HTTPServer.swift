@@ -178,6 +178,7 @@ public final class HTTPServer {
   let logger: Logger
   weak var delegate: (any HTTPServerDelegate)?
   public internal(set) var figures = HTTPServerMetrics()
+  var handshakeWarnings = WarningLimiter()
 
   private var listeners: [TCPListener] = []
   private var connections = IntegerMap<UInt64, ServerConnection>()

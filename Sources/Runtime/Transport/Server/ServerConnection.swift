@@ -137,9 +137,11 @@ final class ServerConnection: Channel {
 
   override func hearClosed(because reason: ChannelCloseReason) {
     // A client that does not believe us may just be gone, or have sent an alert before.
-    if case .opening = state, isSecure, reason != .local {
+    if case .opening = state, isSecure, reason != .local, hasReceived {
       server.figures.handshakesFailed += 1
-      server.logger.warn("TLS handshake failed", ["peer": peerAddress, "reason": reason])
+      if let message = server.handshakeWarnings.admit("TLS handshake failed", at: server.loop.now) {
+        server.logger.warn(message, ["peer": peerAddress, "reason": reason])
+      }
     }
     let last = state
     state = .closed

@@ -98,10 +98,11 @@ final class IncomingPeer: ChannelDelegate {
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     cancelTimer()
-    if peer == nil, case .tls(let error) = reason {
-      transport.logger.warn(
-        "failed to establish TLS on the peer port",
-        ["address": channel.peerAddress, "error": "\(error)"])
+    if peer == nil, case .tls(let error) = reason, channel.hasReceived,
+      let message = transport.handshakeWarnings.admit(
+        "failed to establish TLS on the peer port", at: transport.loop.now)
+    {
+      transport.logger.warn(message, ["address": channel.peerAddress, "error": "\(error)"])
     }
     self.channel = nil
     transport.ended(number)

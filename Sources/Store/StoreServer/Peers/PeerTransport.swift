@@ -25,6 +25,7 @@ package final class PeerTransport: Network {
   private(set) var local: NodeID
   private(set) var cluster: UInt64
   let logger: Logger
+  var handshakeWarnings = WarningLimiter()
   let channelSettings: ChannelSettings
   /// Answers the inquiry of somebody who wants to join.
   var listRoster: () -> MemberList = { MemberList() }
