@@ -65,6 +65,21 @@ import Testing
     #expect(scene.reasons == ["SuccessfulCreate", "TooManyMissedTimes", "SuccessfulCreate"])
   }
 
+  @Test func `recovers from a schedule time in the future, but tolerates clock skew`() {
+    for (ahead, expected, warnings) in [(86_400, "14:14*", 1), (240, "", 0)] {
+      var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)
+      guard let stored = scene.world.truth[scene.key], let now = stored.meta.creationTime else {
+        preconditionFailure("the CronJob exists")
+      }
+      var jumped = stored.json
+      jumped["status"] = ["lastScheduleTime": .string(now.adding(seconds: Int64(ahead)).rfc3339)]
+      scene.world.apply(Step([.updateStatus(from: stored, to: jumped)]))
+      scene.play([.pass(1), .pass(40)])
+      #expect(jobs(scene) == expected)
+      #expect(scene.reasons.count { $0 == "FutureScheduleTime" } == warnings)
+    }
+  }
+
   /// Does what `kubectl create job --from` does.
   func makeByHand(_ name: String, in scene: inout BatchWorld) throws {
     let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)

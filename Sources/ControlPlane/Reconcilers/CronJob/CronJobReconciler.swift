@@ -47,6 +47,7 @@ public struct CronJobReconciler: WorkloadController {
     _ cronJob: StoredObject, _ history: CronHistory, in view: ClusterView, context: PlanContext
   ) -> Plan {
     guard cronJob.json["spec"]?["suspend"]?.bool != true else { return .nothing }
+    if let step = resetFutureTime(of: cronJob, now: context.now) { return Plan([step]) }
     do throws(CronTimetable.Unreadable) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
@@ -59,6 +60,24 @@ public struct CronJobReconciler: WorkloadController {
     } catch {
       return .telling([.warning(cronJob, error.reason, error.message)], in: view)
     }
+  }
+
+  /// The clocks of hosts may differ by this much. A smaller difference must not repeat a start.
+  private static let clockSkewSecondsMax: Int64 = 300
+
+  /// Returns the step that restarts the schedule now, if a wrong clock has left it in the future.
+  private static func resetFutureTime(of cronJob: StoredObject, now: WallTime) -> Step? {
+    guard let last = cronJob.json["status"]?.time("lastScheduleTime") ?? cronJob.meta.creationTime,
+      last > now.adding(seconds: clockSkewSecondsMax)
+    else { return nil }
+    var reset = cronJob.json
+    reset.edit("status") { $0["lastScheduleTime"] = .string(now.rfc3339) }
+    let message =
+      "the last schedule time \(last.rfc3339) is in the future, so it was reset to the current "
+      + "time; check the clocks of the control plane hosts"
+    return Step(
+      [.updateStatus(from: cronJob, to: reset)],
+      event: .warning(cronJob, "FutureScheduleTime", message))
   }
 
   /// Returns the steps of the start that is due, as far as the concurrency policy allows it.
