@@ -6,8 +6,11 @@ import Testing
 private struct Link {
   var isUp = [true, true, true]
   var isReady = [true, true, true]
-  /// This host hears nobody, and nobody hears it.
+  /// This host hears nobody, and nobody hears it. ARP does not pass either.
   var cutOff: Int?
+  /// These hosts receive or send no IP packets to and from the other hosts, but ARP passes.
+  var (deaf, mute): (Int?, Int?)
+  private(set) var everHeld: Set<Int> = []
   private(set) var moves = 0
   private var elections: [AddressElection]
   private let phases: [Int]
@@ -22,10 +25,15 @@ private struct Link {
       AddressElection(own: $0, holds: false, now: Instant(nanoseconds: 0))
     }
     pass(2000)
-    moves = 0
+    (moves, everHeld) = (0, [])
   }
 
   var holders: [Int] { (0..<3).filter { isUp[$0] && elections[$0].holds } }
+
+  private func hasQuorum(_ host: Int) -> Bool {
+    let connected = (0..<3).filter { isUp[$0] && ![cutOff, deaf, mute].contains($0) }
+    return connected.count >= 2 && connected.contains(host)
+  }
 
   mutating func pass(_ time: Int) {
     for _ in 0..<time / 10 {
@@ -33,12 +41,20 @@ private struct Link {
       let (now, before) = (Instant(nanoseconds: 0) + .milliseconds(milliseconds), holders)
       for host in 0..<3 where isUp[host] && milliseconds % 200 == phases[host] {
         let others = Self.addresses.filter { $0 != Self.addresses[host] }
-        guard let claim = elections[host].tick(isReady: isReady[host], others: others, now: now)
-        else { continue }
-        for other in 0..<3 where isUp[other] && cutOff != host && cutOff != other {
-          elections[other].hear(claim, now: now)
+        let claim = elections[host].tick(isReady: isReady[host], others: others, now: now)
+        if elections[host].hasConflict, hasQuorum(host) {
+          elections[host].confirmQuorum(begun: now, now: now)
+        }
+        for other in 0..<3 where other != host && isUp[other] && cutOff != host && cutOff != other {
+          if let claim, mute != host, deaf != other { elections[other].hear(claim, now: now) }
+          if elections[host].needsARPProbe, elections[other].holds {
+            elections[host].observeOtherHolder(now: now)
+          }
+          let announces = claim != nil && milliseconds % 1000 == phases[host]
+          if announces { elections[other].observeOtherHolder(now: now) }
         }
       }
+      everHeld.formUnion(holders)
       if holders != before { moves += 1 }
     }
   }
@@ -104,5 +120,39 @@ private struct Link {
     var election = AddressElection(own: own, holds: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
+  }
+
+  /// A host counts as ready for 8 seconds after it has lost the store.
+  @Test(arguments: [(true, true), (true, false), (false, true)])
+  func `leaves a host without quorum, and is not claimed by one`(isDeaf: Bool, isMute: Bool) {
+    for seed in Self.seeds.prefix(8) {
+      for victim in 0..<3 {
+        var link = Link(seed: seed)
+        (link.deaf, link.mute) = (isDeaf ? victim : nil, isMute ? victim : nil)
+        link.pass(4500)
+        if isMute { #expect(!link.holders.contains(victim), "seed \(seed)") }
+        link.pass(3500)
+        link.isReady[victim] = false
+        link.pass(6000)
+        let (holders, moves) = (link.holders, link.moves)
+        #expect(holders.count == 1 && holders != [victim], "seed \(seed)")
+        #expect(victim == 0 || link.everHeld == [0], "seed \(seed)")
+        link.pass(20_000)
+        (link.deaf, link.mute, link.isReady[victim]) = (nil, nil, true)
+        link.pass(5000)
+        #expect(link.holders == holders && link.moves == moves, "seed \(seed)")
+      }
+    }
+  }
+
+  @Test func `has a holder while no host has a quorum`() {
+    for seed in Self.seeds {
+      var link = Link(seed: seed)
+      (link.isUp, link.isReady) = ([false, false, true], [false, false, false])
+      link.pass(4500)
+      #expect(link.holders == [2], "seed \(seed)")
+      link.pass(20_000)
+      #expect(link.holders == [2] && link.moves == 1, "seed \(seed)")
+    }
   }
 }

@@ -5,6 +5,9 @@ public import Base
 ///
 /// It does without the store, whose own election would have to end before this one could begin. Two
 /// holders do no harm to the data, since all API servers are alike.
+///
+/// Missing claims do not tell a failed holder from a network partition, but ARP does. While another
+/// host responds to ARP for the address, only a host that has just reached a quorum may hold it.
 public struct AddressElection: Sendable {
   /// The holder sends this to all other control hosts at each tick.
   public struct Claim: Hashable, Sendable {
@@ -25,12 +28,23 @@ public struct AddressElection: Sendable {
   /// An API server gets this long to start again before its host loses the address.
   private static let patience = Duration.seconds(2)
 
+  /// ARP probes begin after two missing claims, so their result is known before `silenceMax`.
+  private static let probeDelay = Duration.milliseconds(400)
+  /// A conflict is over when three ARP probes in a row get no response.
+  private static let conflictTimeout = Duration.milliseconds(700)
+  /// During a conflict, a successful store check is valid for this long.
+  private static let quorumValidity = Duration.seconds(1)
+
   public private(set) var holds: Bool
   private let own: IPv4Address
   private var isReady = false
   private var lastClaim: Instant
   private var lastReadyClaim: Instant
   private var lastTick: Instant
+  /// The first and the latest ARP packet in which another host used the address.
+  private var conflict: (since: Instant, last: Instant)?
+  /// The latest successful store check.
+  private var quorum: (begun: Instant, ended: Instant)?
 
   /// `holds` says that the host has the address already, from an earlier life of this process.
   public init(own: IPv4Address, holds: Bool, now: Instant) {
@@ -47,6 +61,24 @@ public struct AddressElection: Sendable {
     if claim.isReady == isReady ? claim.holder < own : claim.isReady { holds = false }
   }
 
+  /// Whether another host has the address, although this host holds it or receives no claims. The
+  /// caller must then check the store at each tick.
+  public var hasConflict: Bool { conflict != nil }
+
+  /// Whether the caller must send an ARP probe for the address after this tick.
+  public var needsARPProbe: Bool {
+    hasConflict || !holds && lastTick - lastClaim >= Self.probeDelay
+  }
+
+  /// Records an ARP packet in which another host uses the address.
+  public mutating func observeOtherHolder(now: Instant) {
+    guard holds || now - lastClaim >= Self.probeDelay else { return }
+    conflict = (conflict?.since ?? now, now)
+  }
+
+  /// Records that this host's API server has completed a linearizable read.
+  public mutating func confirmQuorum(begun: Instant, now: Instant) { quorum = (begun, now) }
+
   /// Returns the claim to send, if this host holds the address. Hosts wait in the order of their
   /// addresses, so that one takes it and the others hear of that in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
@@ -57,7 +89,16 @@ public struct AddressElection: Sendable {
     let turn = Self.interval * 2 * others.count { $0 < own }
     let isVacant = now - lastClaim >= Self.silenceMax + turn + (isReady ? .zero : Self.patience)
     let isWasted = isReady && now - lastReadyClaim >= Self.patience + turn
-    if !wasStalled, isVacant || isWasted { holds = true }
+    if let last = conflict?.last, now - last > Self.conflictTimeout { conflict = nil }
+    var mayAcquire = true
+    if let since = conflict?.since {
+      // An earlier check may have succeeded before the partition began.
+      let confirmed = quorum.flatMap { $0.begun >= since ? $0.ended : nil }
+      let isExpired = now - (confirmed ?? since) > Self.quorumValidity
+      mayAcquire = confirmed != nil && !isExpired
+      if holds, isExpired, !wasStalled { (holds, lastClaim) = (false, now) }
+    }
+    if !wasStalled, mayAcquire, isVacant || isWasted { holds = true }
     return holds ? Claim(holder: own, isReady: isReady) : nil
   }
 }

@@ -23,16 +23,23 @@ struct HeldAddress {
     get throws(Errno) { try entry(of: address) != nil }
   }
 
-  /// Puts it beside the host's own address, if it is not there, and tells the neighbours.
-  func take() throws(Errno) {
+  /// Returns the interface that has the host's own address.
+  func link() throws(Errno) -> NetworkLink {
     guard let index = try entry(of: own)?.linkIndex else { throw .addressUnavailable }
     var kernel = try NetlinkSocket(.route)
+    return try kernel.answer(to: NetworkLink.find(index: index), NetworkLink.init)
+  }
+
+  /// Adds the address to the host's interface if it is missing, and optionally announces it by ARP.
+  func take(announces: Bool) throws(Errno) {
+    let link = try link()
     if try !isHere {
+      var kernel = try NetlinkSocket(.route)
       try kernel.perform([
-        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: index)
+        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: link.index)
       ])
     }
-    try kernel.answer(to: NetworkLink.find(index: index), NetworkLink.init).announce(address)
+    if announces { try link.announce(address) }
   }
 
   func release() throws(Errno) {
@@ -61,6 +68,7 @@ final class MovingAddress {
   private let askServer: @Sendable (_ check: String) async -> Readiness
   private var election: AddressElection
   private var port: UDPPort?
+  private var detector: AddressConflictDetector?
   private var isReady: Bool
   private var isAsking = false
   /// When the API server last had the store.
@@ -68,10 +76,12 @@ final class MovingAddress {
   /// Ticks since the address last came or went.
   private var ticks = 0
   private var lastComplaint: Errno?
+  private var detectorFailure: Errno?
 
   private static let context = Bytes("claim")
   /// The API server is asked, and the neighbours are told again, after this many ticks.
   private static let ticksPerLook = 5
+  private static let ticksPerLinkCheck = 50
   /// An API server without the store counts as ready for this long, which outlasts an election.
   private static let storePatience = Duration.seconds(8)
 
@@ -128,8 +138,28 @@ final class MovingAddress {
     if let claim { send(claim) }
     // An announcement may be lost, so the first ones follow each other closely.
     if ticks < Self.ticksPerLook || ticks.isMultiple(of: Self.ticksPerLook) { settle() }
-    if !isReady || ticks.isMultiple(of: Self.ticksPerLook) { look() }
+    if !isReady || election.hasConflict || ticks.isMultiple(of: Self.ticksPerLook) { look() }
+    if ticks.isMultiple(of: Self.ticksPerLinkCheck) { updateDetector() }
+    if election.needsARPProbe { detector?.probe() }
     ticks += 1
+  }
+
+  /// Keeps the detector on the host's interface, which may be recreated.
+  private func updateDetector() {
+    do throws(Errno) {
+      let link = try held.link()
+      let current = detector?.link
+      if link.index == current?.index, link.hardwareAddress == current?.hardwareAddress { return }
+      detector.take()?.close()
+      guard link.hardwareAddress.count == 6 else { return }
+      detector = try AddressConflictDetector(held.address, on: link, loop: loop) { [weak self] in
+        self?.election.observeOtherHolder(now: Machine.now())
+      }
+      detectorFailure = nil
+    } catch {
+      guard exchange(&detectorFailure, with: error) != error else { return }
+      logger.warn("failed to monitor ARP packets for the API virtual IP", ["error": error])
+    }
   }
 
   private func step(_ body: (inout AddressElection) -> Void) {
@@ -145,7 +175,9 @@ final class MovingAddress {
 
   private func settle() {
     do throws(Errno) {
-      if election.holds { try held.take() } else { try held.release() }
+      // If a partition also blocks ARP, clients must prefer a holder that has the store.
+      let announces = isReady || ticks < Self.ticksPerLook
+      if election.holds { try held.take(announces: announces) } else { try held.release() }
       lastComplaint = nil
     } catch {
       if error != lastComplaint {
@@ -173,16 +205,20 @@ final class MovingAddress {
     guard !isAsking else { return }
     isAsking = true
     let own = LoopBound(self, on: loop)
-    let asksForStore = Machine.now() - storeSeen > Self.storePatience / 2
+    let begun = Machine.now()
+    let asksForStore = election.hasConflict || begun - storeSeen > Self.storePatience / 2
     Task(executorPreference: loop) { [askServer, loop] in
       let serves = await askServer("") == .ready
       let hasStore = serves && asksForStore ? await askServer("/etcd") == .ready : false
-      loop.submit { own.value.looked(serves: serves, hasStore: hasStore) }
+      loop.submit { own.value.looked(serves: serves, hasStore: hasStore, begun: begun) }
     }
   }
 
-  private func looked(serves: Bool, hasStore: Bool) {
-    if hasStore { storeSeen = Machine.now() }
+  private func looked(serves: Bool, hasStore: Bool, begun: Instant) {
+    if hasStore {
+      storeSeen = Machine.now()
+      election.confirmQuorum(begun: begun, now: storeSeen)
+    }
     isReady = serves && Machine.now() - storeSeen < Self.storePatience
     isAsking = false
   }
