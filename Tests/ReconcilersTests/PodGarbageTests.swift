@@ -57,6 +57,20 @@ import Testing
     #expect(story.committed.isEmpty)
   }
 
+  @Test func `a deleted Node stays deleted, and loses its pods, until its agent restarts`() {
+    var story = NodeStory([NodeLifecycle(), PodGarbage()])
+    story.speak("n1", nodeReport().replacing("registered", true))
+    story.put(podObject("p", node: "n1"))
+    story.settle()
+    story.advance(.seconds(40))
+    story.lookAtAll()
+    story.settle()
+    #expect(story.node("n1") == nil && story.pod("p") == nil)
+    story.put(.actualNode("n1"), nodeReport().replacing("registered", false))
+    story.settle()
+    #expect(story.node("n1") != nil)
+  }
+
   @Test func `finalizers keep a pod of a lost node, marked as deleted`() {
     var story = NodeStory([PodGarbage()])
     story.put(podObject("p", node: "lost", meta: ["finalizers": ["example.com/hold"]]))

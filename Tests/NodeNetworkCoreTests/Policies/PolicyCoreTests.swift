@@ -6,6 +6,7 @@ import Testing
 @Suite struct `The core of network policies` {
   private var core = PolicyCore(nameServers: [], entropy: 1)
   private var now = Instant(nanoseconds: 0)
+  private var cache: Bytes?
   private let addresses = ["10.0.0.1", "fd00::1"].compactMap { IPAddress($0) }
   private let wall = KeyValue(key: "/network/policy/policies/x/p", value: #"{"spec":{}}"#)
 
@@ -14,11 +15,12 @@ import Testing
     now = now + .seconds(seconds)
     var effects: [PolicyCore.Effect] = []
     core.step(events, at: Moment(instant: now, wall: .init(milliseconds: 0)), into: &effects)
+    for case .save(let contents) in effects { cache = contents }
     return effects.flatMap { effect -> [String] in
       switch effect {
       case .write(let orders): orders.map { "\($0) \("\($1)".prefix(while: \.isLetter))" }.sorted()
       case .admit(let uid, let refusal): ["\(refusal == nil ? "admit" : "refuse") \(uid)"]
-      case .store, .wake, .note: []
+      case .store, .save, .wake, .note: []
       }
     }
   }
@@ -75,5 +77,27 @@ import Testing
     _ = attach("x", at: [addresses[0]])
     _ = step(.done([.v4: .current]), .store(.delivered(StoreWatchID(2), .compacted(oldest: 8))))
     #expect(step(list()) == ["IPv4 remove"])
+  }
+
+  @Test mutating func `after a reboot without the store isolates pods by the disk cache`() throws {
+    let peer = KeyValue(key: "/network/policy/pods/x/peer", value: #"{"addresses":["10.0.9.9"]}"#)
+    _ = step(.start(tables: []), list(wall, peer))
+    let saved = try #require(cache)
+    #expect(!saved.text.contains("10.0.9.9"))
+    core = PolicyCore(nameServers: [], entropy: 1)
+    _ = step(.start(tables: []), .cached(saved))
+    #expect(attach("x", at: [addresses[0]]) == [])
+    #expect(step(.tick, after: 3) == ["IPv4 synchronize"])
+    #expect(step(.done([.v4: .current])) == ["admit x"])
+    #expect(step(list()) == ["IPv4 remove"] && cache == nil)
+  }
+
+  @Test mutating func `starts no pod with a corrupt disk cache`() throws {
+    _ = step(.start(tables: []), list(wall))
+    let saved = try #require(cache)
+    core = PolicyCore(nameServers: [], entropy: 1)
+    _ = step(.start(tables: []), .cached(saved.prefix(saved.count - 1)))
+    _ = attach("x", at: [addresses[0]])
+    #expect(step(.tick, after: 3) == ["refuse x"])
   }
 }

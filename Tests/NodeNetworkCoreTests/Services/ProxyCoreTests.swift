@@ -96,6 +96,16 @@ import Testing
     #expect(core.obstacle == nil && core.report.repairs == 0)
   }
 
+  @Test mutating func `writes cached records, but reports nothing before the store responds`() {
+    guard case .batch(let records) = batch(2, at: 0) else { return }
+    #expect(step(.cached(records)).order?.services == .synchronize([frontend: row(2)]))
+    let settled = step(done)
+    #expect(settled.announced == nil && settled.call == nil && core.obstacle == nil)
+    let listed = step(batch(3, at: 7))
+    #expect(listed.order?.services == .apply([TableChange(frontend, old: row(2), new: row(3))]))
+    #expect(listed.call != nil && step(done).announced == 7)
+  }
+
   @Test mutating func `writes a change at once, and merges those that come meanwhile`() {
     begin()
     let grown = step(batch(2, 3, at: 2)).order

@@ -297,6 +297,8 @@ struct ClusterCommands {
   private func proxyFlags(_ site: Site) -> [String] {
     siteFlags(site) + [
       "--node", site.nodes[0],
+      "--data-dir", folder.node(site.nodes[0]) + "/proxy",
+      "--agent-dir", folder.node(site.nodes[0]),
       "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue,
       "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",

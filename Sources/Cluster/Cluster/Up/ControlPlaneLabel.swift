@@ -1,4 +1,6 @@
+import ClusterCore
 import CommandKit
+import EtcdAPI
 import EventLoop
 import JSON
 import Objects
@@ -31,6 +33,30 @@ struct ControlPlaneLabel {
         for: Step([.update(from: node, to: labeled)]), in: view, context: &context)
       return try await access.commit(transaction) ? true : nil
     }
+  }
+
+  /// Adds the label whenever this host's Node is registered again. Returns nil at once if the Node
+  /// needs no label, and zero when the store's members have changed.
+  func maintain(in folder: ClusterDirectory) async throws -> Duration? {
+    let plan = try ClusterPlan.existing(in: folder)
+    guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
+      return nil
+    }
+    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    try await store.closing {
+      let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
+      let found = try await store.client.range(RangeRequest(key: key))
+      var request = WatchCreateRequest(key: key, startRevision: (found.header?.revision ?? 0) + 1)
+      request.progressNotify = true
+      var batches = store.client.watch(request).makeAsyncIterator()
+      var isNew = !found.kvs.isEmpty
+      repeat {
+        if isNew { try await add(toNode: name, ObjectAccess(client: store.client)) }
+        guard let batch = try await batches.next(isolation: #isolation) else { return }
+        isNew = batch.events.contains { $0.kv?.version == 1 }
+      } while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints
+    }
+    return .zero
   }
 
   /// Labels the first node of a single-host cluster. A failure is only a warning, because a cluster

@@ -1,5 +1,6 @@
 public import Base
 public import CommandKit
+import NodeAgent
 import NodeAgentCore
 import NodeNetwork
 public import NodeNetworkCore
@@ -44,6 +45,7 @@ public struct ProxyFlags {
       help: "overlay network for traffic to pods on other nodes: none (host routes), vxlan, "
         + "ipip or wireguard")
     BGPFlags.declare(in: &flags)
+    declareCacheFlags(in: &flags)
     flags.declare(
       "pod-routes", .boolean, default: "true",
       help: "add routes to pods on other nodes; set to false if a CNI plugin adds them")
@@ -67,6 +69,17 @@ public struct ProxyFlags {
     return flags
   }
 
+  private static func declareCacheFlags(in flags: inout FlagSet) {
+    flags.declare(
+      "data-dir", .text,
+      help: "directory in which to cache Services and endpoints, so that the proxy can start "
+        + "while the store (etcd) is unavailable")
+    flags.declare(
+      "agent-dir", .text,
+      help: "data directory of the node agent ('keelson agent --dir'); if set, cached endpoints "
+        + "follow this node's pods to their new IP addresses after a reboot")
+  }
+
   func settings() throws(BadFlag) -> ProxySettings {
     guard NodeKeys.isValidName(values.text("node")) else {
       throw BadFlag(
@@ -84,6 +97,12 @@ public struct ProxyFlags {
       throw BadFlag(
         "--overlay wireguard cannot encrypt pod traffic with --pod-routes=false; remove one of "
           + "the two flags")
+    }
+    if !values.text("data-dir").isEmpty, !values.isGiven("table") {
+      settings.dataDirectory = values.text("data-dir")
+    }
+    if case let path = values.text("agent-dir"), !path.isEmpty {
+      settings.readPods = { NodeDirectory(path).connectedPods(withListeningPorts: $0) }
     }
     settings.syncPeriod = values.duration("sync-period")
     guard (.milliseconds(100) ... .seconds(3600)).contains(settings.syncPeriod) else {

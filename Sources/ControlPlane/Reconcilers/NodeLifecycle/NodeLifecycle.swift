@@ -85,7 +85,8 @@ public struct NodeLifecycle: Reconciler {
     let heartbeat = view[.heartbeat(key.name)]
     guard let node = view[key] else {
       guard let heartbeat else { return Self.clearAway(key, in: view) }
-      return report.map { Self.register(key, $0, heartbeat) } ?? .nothing
+      guard let report, Self.requestsRegistration(report) else { return .nothing }
+      return Self.register(key, report, heartbeat)
     }
     let session = NodeSession(of: node, key.name, in: view, now: context.now)
     let upkeep = NodeUpkeep(
@@ -115,6 +116,12 @@ public struct NodeLifecycle: Reconciler {
   }
 
   // MARK: - Coming and going
+
+  /// Whether the agent has not seen its Node yet. As with the kubelet, a Node that is deleted later
+  /// stays deleted until the agent restarts.
+  static func requestsRegistration(_ report: StoredObject) -> Bool {
+    report.json["registered"] != true
+  }
 
   private static func register(
     _ key: ObjectKey, _ report: StoredObject, _ heartbeat: StoredObject

@@ -47,7 +47,8 @@ public struct PodGarbage: Reconciler {
       let isNews = old.map(Self.isOutOfService) != new.map(Self.isOutOfService)
       return isNews ? Self.podKeys(of: object.name, in: view) : []
     case .actualNode(let node):
-      return old == nil || new == nil ? Self.podKeys(of: node, in: view) : []
+      let requests = NodeLifecycle.requestsRegistration
+      return old.map(requests) != new.map(requests) ? Self.podKeys(of: node, in: view) : []
     case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer,
       .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
@@ -60,9 +61,10 @@ public struct PodGarbage: Reconciler {
     view.pods(onNode: node).map { .key($0.key) }
   }
 
-  /// Neither a Node nor a report of one.
+  /// Whether the Node does not exist, and no agent is about to register it.
   private static func isGone(_ node: String, in view: ClusterView) -> Bool {
-    view[ObjectKey(.node, name: node)] == nil && view[.actualNode(node)] == nil
+    view[ObjectKey(.node, name: node)] == nil
+      && view[.actualNode(node)].map(NodeLifecycle.requestsRegistration) != true
   }
 
   /// With this taint an administrator vouches that nothing runs on a node that is not ready.
@@ -91,14 +93,17 @@ public struct PodGarbage: Reconciler {
     guard Self.isGone(facts.node, in: view) else {
       return Self.isMarked(pod) ? Plan([Self.mark(pod, false, context.now, [])]) : .nothing
     }
-    return giveUp(pod, on: facts.node, now: context.now)
+    return giveUp(pod, on: facts.node, in: view, now: context.now)
   }
 
   /// Force-deletes the pod once its node has been gone for the grace. When that began is kept in
   /// the pod's condition DisruptionTarget, so that any copy goes on where another one stopped.
-  private func giveUp(_ pod: StoredObject, on node: String, now: WallTime) -> Plan {
+  private func giveUp(_ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime)
+    -> Plan
+  {
     let guards: [Guard] = [
-      .absent(.object(ObjectKey(.node, name: node))), .absent(.actualNode(node)),
+      .absent(.object(ObjectKey(.node, name: node))),
+      view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),
     ]
     guard let since = Self.markedSince(pod) else {
       return Plan([Self.mark(pod, true, now, guards)])

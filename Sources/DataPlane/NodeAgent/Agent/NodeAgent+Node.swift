@@ -25,6 +25,7 @@ extension NodeAgent {
       report.allocatable = resources.allocatable(on: facts, eviction: configuration.eviction)
       report.podsMax = resources.podsMax
       report.registration = configuration.registration
+      report.isRegistered = registration.isRegistered
       report.runtimeHandlers = configuration.runtimeHandlers.resolved(
         isInstalled: OCIRuntime.isInstalled)
       parentCgroupSettings = resources.parentCgroupSettings(

@@ -27,6 +27,7 @@ public final class NodeAgent {
   private let archive: PodArchive
   /// It is nil on a node that enforces no network policies.
   let policies: PolicyEnforcer?
+  let registration: RegistrationWatch
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
@@ -81,11 +82,13 @@ public final class NodeAgent {
     self.host = host
     metrics = AgentMetrics(configuration, host: host)
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
-    let policies =
-      configuration.network.enforcesPolicies
-      ? PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
-    self.policies = policies
+    registration = RegistrationWatch(
+      node: configuration.node, client: client, loop: loop, logger: logger)
     do throws(Errno) {
+      let policies =
+        configuration.network.enforcesPolicies
+        ? try PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
+      self.policies = policies
       try Files.makeFolders(configuration.podsFolder)
       // Else all pods share one block group, where each new file is sought past all that just went.
       Files.spreadFolders(in: configuration.podsFolder)
@@ -106,6 +109,7 @@ public final class NodeAgent {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.folder, error)
     }
+    registration.onChange = { [weak self] in self?.reportNode() }
     supplier.apiServer.onResponse = metrics.countAPIRequest
     host.carryOut { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
@@ -163,13 +167,19 @@ public final class NodeAgent {
 
   private func startPolicies(for pods: [KeptPod]) throws(Failure) {
     guard let policies else {
-      do { return try PolicyKernel.removeTables(nodeFolder: configuration.folder) } catch {
+      do throws(Errno) {
+        try Files.removeTree(PolicyEnforcer.cachePath(in: configuration.folder))
+        return try PolicyKernel.removeTables(nodeFolder: configuration.folder)
+      } catch {
         throw .system("cannot remove the nftables table for network policies", error)
       }
     }
     policies.start(
       with: pods.map { pod in
-        (pod, PodNetwork.addresses(of: PodDirectory("\(configuration.podsFolder)/\(pod.uid)")))
+        let directory = PodDirectory("\(configuration.podsFolder)/\(pod.uid)")
+        // After a reboot, another pod may get these addresses.
+        let isStale = PodNetwork.hasLostSandbox(directory)
+        return (pod, isStale ? [] : PodNetwork.addresses(of: directory))
       })
   }
 
@@ -235,7 +245,9 @@ public final class NodeAgent {
       archive.note(notice)
       supplier.apiServer.record(notice)
     case .saveLease(let lease): save(lease: lease)
-    case .markSession(let hasSession): mark(hasSession: hasSession)
+    case .markSession(let hasSession):
+      mark(hasSession: hasSession)
+      if hasSession { registration.restart() }
     case .markShutdown(let shutdown, let progress): lookout.mark(progress, of: shutdown)
     case .survey(let survey): lookout.perform(survey)
     case .wake(let due): host.wake(at: due)
@@ -251,6 +263,7 @@ public final class NodeAgent {
     supplier.close()
     lookout.close()
     policies?.close()
+    registration.close()
     cni?.close()
     manifests?.close()
     reports?.cancel()

@@ -42,15 +42,19 @@ struct NetworkInspector: Sendable {
       return NetworkProbe.Answer(
         failure: isOff ? "to enable forwarding, write 1 to \(path) on that node" : nil)
     case .listeners(let transport):
-      let path = "/proc/thread-self/net/" + transport.description.lowercased()
-      let texts = try [path, path + "6"].filter(Files.exists).map { path throws(Errno) in
-        try Files.read(path)
-      }
-      return NetworkProbe.Answer(
-        texts.flatMap { ListeningSockets.endpoints(in: $0.text, of: transport) }.map(\.description))
+      return NetworkProbe.Answer(try Self.listeners(of: transport).map(\.description))
     case .connect(let endpoint): _ = try Self.connect(to: endpoint)
     }
     return NetworkProbe.Answer()
+  }
+
+  /// Returns the listening sockets in the network namespace of the calling thread.
+  static func listeners(of transport: IPProtocol) throws(Errno) -> [IPEndpoint] {
+    let path = "/proc/thread-self/net/" + transport.description.lowercased()
+    let texts = try [path, path + "6"].filter(Files.exists).map { path throws(Errno) in
+      try Files.read(path)
+    }
+    return texts.flatMap { ListeningSockets.endpoints(in: $0.text, of: transport) }
   }
 
   static func connect(to endpoint: IPEndpoint) throws(Errno) -> Socket {

@@ -45,6 +45,20 @@ public final class PodNetwork: Sendable {
     return addresses
   }
 
+  /// Returns the network namespace of a connected pod. It is nil after a reboot.
+  static func namespace(of pod: PodDirectory) throws(HostFailure) -> String? {
+    let sandbox = PodSandbox(pod)
+    guard let attachment = try sandbox.attachment() else { return nil }
+    return try sandbox.network(ofSandbox: attachment.sandboxID)
+  }
+
+  /// Whether the pod was connected in a sandbox that certainly no longer exists.
+  static func hasLostSandbox(_ pod: PodDirectory) -> Bool {
+    guard let boot = try? Machine.bootName(), let attachment = try? PodSandbox(pod).attachment()
+    else { return false }
+    return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
+  }
+
   /// Returns the addresses of a pod that is connected. A damaged record counts as none.
   static func addresses(of pod: PodDirectory) -> [String] {
     do {

@@ -13,8 +13,22 @@ final class PolicyEnforcer {
   private let logger: Logger
   private let kernels: [PolicyKernel]
   private var waiting: [String: (HostFailure?) -> Void] = [:]
+  private let loop: EventLoop
+  private let worker: WorkerPool
+  private let cachePath: String
+  private var isSaving = false
+  /// The latest contents of the disk cache that have not been saved yet.
+  private var unsaved: Bytes??
+  /// These orders wait until so many saves have finished.
+  private var delayed: (orders: [IPFamily: PolicyCore.Order], saves: Int)?
 
-  init(_ configuration: AgentConfiguration, client: StoreClient, loop: EventLoop, logger: Logger) {
+  static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
+
+  init(_ configuration: AgentConfiguration, client: StoreClient, loop: EventLoop, logger: Logger)
+    throws(Errno)
+  {
+    worker = try WorkerPool(threads: 1)
+    (self.loop, cachePath) = (loop, Self.cachePath(in: configuration.folder))
     let nameServers = configuration.network.clusterDNS.compactMap { IPAddress($0) }
     let host = CoreHost(
       PolicyCore(nameServers: nameServers, entropy: Machine.randomWord()), on: loop)
@@ -32,6 +46,9 @@ final class PolicyEnforcer {
       host.take(.addressed(uid: pod.uid, addresses.compactMap { IPAddress($0) }))
     }
     host.take(.start(tables: kernels.filter(\.mayHaveTable).map(\.family)))
+    guard Files.exists(cachePath), !kernels.contains(where: \.hasTable) else { return }
+    // An unreadable cache counts as corrupt.
+    host.take(.cached((try? Files.read(cachePath)) ?? Bytes()))
   }
 
   /// Learns of the node's pods from what the agent has done for them.
@@ -61,14 +78,55 @@ final class PolicyEnforcer {
   private func perform(_ effect: PolicyCore.Effect) {
     switch effect {
     case .store(let effect): caller.perform(effect)
+    case .save(let contents):
+      unsaved = .some(contents)
+      saveNext()
     case .write(let orders):
-      var outcomes: [IPFamily: PolicyCore.Outcome] = [:]
-      for kernel in kernels { outcomes[kernel.family] = orders[kernel.family].map(kernel.carryOut) }
-      host.take(.done(outcomes))
+      guard isSaving else { return write(orders) }
+      delayed = (orders, saves: unsaved == nil ? 1 : 2)
     case .admit(let uid, let refusal):
       waiting.removeValue(forKey: uid)?(refusal.map { HostFailure($0) })
     case .wake(let due): host.wake(at: due)
     case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    }
+  }
+
+  private func write(_ orders: [IPFamily: PolicyCore.Order]) {
+    var outcomes: [IPFamily: PolicyCore.Outcome] = [:]
+    for kernel in kernels { outcomes[kernel.family] = orders[kernel.family].map(kernel.carryOut) }
+    host.take(.done(outcomes))
+  }
+
+  private func saveNext() {
+    guard !isSaving, let contents = unsaved.take() else { return }
+    isSaving = true
+    loop.offload(to: worker) { [cachePath] in
+      PolicyEnforcer.save(contents, at: cachePath)
+    } completion: { [self] failure in
+      if let failure {
+        logger.warn(
+          "failed to write the disk cache of network policies",
+          ["path": cachePath, "error": failure])
+      }
+      isSaving = false
+      delayed?.saves -= 1
+      if delayed?.saves == 0, let orders = delayed.take()?.orders { write(orders) }
+      saveNext()
+    }
+  }
+
+  private static func save(_ contents: Bytes?, at path: String) -> Errno? {
+    do throws(Errno) {
+      if let contents {
+        try Files.replace(path, with: contents)
+      } else {
+        try Files.removeTree(path)
+      }
+      return nil
+    } catch {
+      // The old cache may allow too much. An empty one is corrupt, so that no pod starts with it.
+      try? Files.open(path, [.write, .create, .truncate], mode: 0o600).sync()
+      return error
     }
   }
 }

@@ -28,6 +28,11 @@ final class PolicyKernel {
 
   var mayHaveTable: Bool { Files.exists(markPath) }
 
+  /// Whether the kernel has the table. The mark outlives a reboot, but the table does not.
+  var hasTable: Bool {
+    mayHaveTable && (try? NFTable(name: name, family: family).exists()) != false
+  }
+
   func carryOut(_ order: PolicyCore.Order) -> PolicyCore.Outcome {
     do throws(Errno) {
       try connect()

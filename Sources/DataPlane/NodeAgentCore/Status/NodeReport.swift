@@ -28,6 +28,8 @@ public struct NodeReport: Hashable, Sendable {
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
   public var enforcesPolicies = false
+  /// The agent has seen its Node, so the control plane must not create the Node again.
+  public var isRegistered = false
 
   /// The capacity of a node minus its reservations.
   public struct Allocatable: Hashable, Sendable {
@@ -132,7 +134,7 @@ public struct NodeReport: Hashable, Sendable {
     return [
       "apiVersion": "v1", "kind": "Node",
       "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
-      "spec": spec, "status": .object(status),
+      "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .array(isolation.keptLimits.map { .string($0) }),

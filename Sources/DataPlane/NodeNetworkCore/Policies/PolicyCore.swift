@@ -12,6 +12,7 @@ import NetworkModel
 ///
 /// A pod that gets its address waits until the kernel isolates it, so a policy holds from its first
 /// packet. Nothing is written before the first list: until then the table of an earlier life holds.
+/// If the kernel has no table and the store does not respond, the disk cache replaces that list.
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
   private var writers = IPFamily.allCases.map(TableWriter.init)
@@ -22,11 +23,16 @@ public struct PolicyCore: Core, Sendable {
   private var underWay: [String]?
   private var listDue: Instant?
   private var hadTable = false
+  /// The disk cache, until it is used or the store responds.
+  private var cache: Bytes?
+  private var usesCache = false
 
   public enum Event: CoreEvent, Sendable {
     /// It comes once, behind the pods that an earlier life has left. That life may have left
     /// tables of these families.
     case start(tables: [IPFamily])
+    /// The contents of the disk cache. It follows `start`, and only if the kernel has no table.
+    case cached(Bytes)
     case tick
     case store(StoreEvent)
     /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
@@ -40,6 +46,9 @@ public struct PolicyCore: Core, Sendable {
 
   public enum Effect: Sendable {
     case store(StoreEffect)
+    /// Replace the disk cache, or with nil remove it. Later writes must wait for this, so that the
+    /// cache never allows what the kernel has already denied.
+    case save(Bytes?)
     /// The shell answers with `done`.
     case write([IPFamily: Order])
     /// The pod may start, unless there is a reason why its policies would not hold.
@@ -85,7 +94,12 @@ public struct PolicyCore: Core, Sendable {
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { take(event, now: now, &effects) }
-    if !follower.isListed {
+    if follower.isListed { cache = nil }
+    if let listDue, listDue <= now, let bytes = cache.take() { restore(bytes, &effects) }
+    if let entries = follower.takeCacheUpdate() {
+      effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
+    }
+    if !isLoaded {
       if let listDue, listDue <= now {
         let reason =
           "cannot load network policies from the store; this node has enforced policies before, "
@@ -97,10 +111,22 @@ public struct PolicyCore: Core, Sendable {
     } else if underWay == nil {
       advance(now: now, &effects)
     }
-    let patience = follower.isListed || waiting.isEmpty ? nil : listDue
-    if let due = [follower.nextDue, patience, orderDue].compactMap(\.self).min() {
+    let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDue
+    if let due = [follower.nextDue, timeout, orderDue].compactMap(\.self).min() {
       effects.append(.wake(due))
     }
+  }
+
+  private var isLoaded: Bool { follower.isListed || usesCache }
+
+  private mutating func restore(_ bytes: Bytes, _ effects: inout [Effect]) {
+    var text = "ignoring the corrupt disk cache of network policies"
+    if let file = CacheFile(decoding: bytes), file.isIntact {
+      take(follower.restore(from: file))
+      usesCache = true
+      text = "the store is not responding; using the disk cache of network policies"
+    }
+    effects.append(.note(Note(isWarning: true, text: text, fields: [])))
   }
 
   // MARK: - Events
@@ -113,6 +139,7 @@ public struct PolicyCore: Core, Sendable {
         writers[index].distrustKernel()
       }
       follower.start(&effects)
+    case .cached(let bytes): (cache, hadTable) = (bytes, true)
     case .tick: take(follower.take(nil, now: now, &effects))
     case .store(let event): take(follower.take(event, now: now, &effects))
     case .described(let uid, let text): change(uid) { $0.text = text }
@@ -120,7 +147,7 @@ public struct PolicyCore: Core, Sendable {
       change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
       // An earlier life's table holds for such a pod, which is only taken up again.
-      if !follower.isListed, pods[uid]?.inherited == addresses {
+      if !isLoaded, pods[uid]?.inherited == addresses {
         return effects.append(.admit(uid: uid, refusal: nil))
       }
       change(uid) { $0.addresses = addresses }
@@ -160,7 +187,7 @@ public struct PolicyCore: Core, Sendable {
   // MARK: - Orders
 
   private var orderDue: Instant? {
-    follower.isListed && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
+    isLoaded && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
   }
 
   private mutating func advance(now: Instant, _ effects: inout [Effect]) {

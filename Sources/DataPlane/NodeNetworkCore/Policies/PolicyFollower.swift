@@ -9,6 +9,10 @@ import Objects
 struct PolicyFollower: Sendable {
   private var feed: PrefixFeed
   private var known: Set<PolicyKey> = []
+  /// The stored values of policies and namespaces. Pods are left out: their addresses may belong to
+  /// other pods after a reboot, and a policy without them only allows less.
+  private var cached: [Bytes: Bytes] = [:]
+  private var isCacheOutdated = false
   private(set) var isListed = false
 
   init(entropy: UInt64) {
@@ -29,8 +33,9 @@ struct PolicyFollower: Sendable {
     case .listed(let values):
       let former = exchange(&known, with: [])
       let records = values.compactMap { record(at: $0.key, $0.value?.value) }
+      if !isListed { isCacheOutdated = true }
       isListed = true
-      return records + former.subtracting(known).map { PolicyRecord($0, value: nil) }
+      return records + former.subtracting(known).compactMap { record(at: $0.bytes, nil) }
     case .changed(let changes): return changes.compactMap { record(at: $0.key, $0.value?.value) }
     // The agent's own session tells that the store is away.
     case .paused: return []
@@ -42,6 +47,20 @@ struct PolicyFollower: Sendable {
     guard let key = PolicyKey(bytes) else { return nil }
     let json = value.flatMap { try? JSONValue(parsing: $0).object }
     if json == nil { known.remove(key) } else { known.insert(key) }
+    if case .pod = key { return PolicyRecord(key, value: json) }
+    let kept = json == nil ? nil : value
+    if exchange(&cached[bytes], with: kept) != kept { isCacheOutdated = true }
     return PolicyRecord(key, value: json)
+  }
+
+  /// Returns the records of a disk cache. The first list replaces them.
+  mutating func restore(from file: CacheFile) -> [PolicyRecord] {
+    defer { isCacheOutdated = false }
+    return file.entries.sorted { $0.key < $1.key }.compactMap { record(at: $0.key, $0.value) }
+  }
+
+  /// Returns the new contents of the disk cache, if they have changed.
+  mutating func takeCacheUpdate() -> [Bytes: Bytes]? {
+    exchange(&isCacheOutdated, with: false) ? cached : nil
   }
 }

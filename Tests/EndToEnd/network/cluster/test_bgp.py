@@ -127,7 +127,7 @@ class BGP(lab.Case):
         self.cluster.up("--bgp-as=4200000000")
         self.expect(pods)
 
-        # A running node agent would register the Node again.
+        # The node stays silent, so its reports are removed too.
         os.kill(self.cluster.pid("n2"), signal.SIGSTOP)
         self.cluster.keelson("store", "del", "/nodes/n2/heartbeat")
         self.delete("n2", "nodes")

@@ -34,6 +34,7 @@ actor HostAgent: LoopActor {
     case following = "watch the store"
     case joinTokens = "watch the join tokens"
     case apiAddress = "follow the API virtual IP to a restored control plane"
+    case nodeLabel = "add the control-plane label to this host's Node"
     case certificates = "renew certificates"
     case processes = "restart processes with the current store and API server addresses"
   }
@@ -90,6 +91,7 @@ actor HostAgent: LoopActor {
     case .joinTokens: return try await watchJoinTokens()
     case .apiAddress:
       return try await Reconnection(directory: folder, loop: loop).followAPIAddress(logger: logger)
+    case .nodeLabel: return try await ControlPlaneLabel(loop: loop).maintain(in: folder)
     case .certificates: return try await renewCertificates(hasNews: hasNews)
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)

@@ -47,7 +47,7 @@ public final class ProxyHealthPort {
     guard request.path == "/healthz" || request.path == "/livez" else {
       return PlainHTTPPort.Page(.notFound, ["content-type": "text/plain"], "404 page not found\n")
     }
-    let isHealthy = proxy.obstacles.isEmpty
+    let isHealthy = proxy.isForwarding
     let body: JSONValue = [
       "lastUpdated": .string(proxy.lastWriteTime.rfc3339),
       "currentTime": .string(Machine.wallTime().rfc3339), "healthy": .bool(isHealthy),

@@ -62,10 +62,15 @@ public final class ProxyProcess {
       settings.overlay == .wireguard
       ? client.map { WireGuardKeyPublisher(node: settings.node, client: $0, logger: logger) } : nil
     (self.bgp, self.keyPublisher) = (bgp, keyPublisher)
+    let cache = try settings.dataDirectory.map { directory in
+      try ServiceCache(in: directory, settings, loop: loop, logger: logger) {
+        host.take(.cached($0))
+      }
+    }
     feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
       bgp?.take($0)
       keyPublisher?.take($0)
-      host.take(.batch($0))
+      host.take(.batch(cache?.save($0) ?? $0))
       ingress?.take($0)
       balancer.take($0)
     }
@@ -78,7 +83,13 @@ public final class ProxyProcess {
   public var mode: ProxyMode { kernel.mode }
 
   /// The reasons for which the proxy is not ready.
-  public var obstacles: [String] { host.core.obstacle.map { [$0] } ?? [] }
+  public var obstacles: [String] {
+    if let obstacle = host.core.obstacle { return [obstacle] }
+    return host.core.usesCache ? ["the store has not responded yet; using cached Services"] : []
+  }
+
+  /// Whether the kernel has the proxy's rules, which may come from the disk cache.
+  var isForwarding: Bool { host.core.obstacle == nil }
 
   public var metricsPage: String {
     metrics.frontends.set(host.core.frontendCount)

@@ -15,6 +15,12 @@ public struct ProxySettings: Sendable {
   public var routesPods = true
   /// The time between two checks for drift.
   public var syncPeriod = Duration.seconds(10)
+  /// The directory of the disk cache. Nil disables the cache.
+  public var dataDirectory: String?
+  public var readPods: PodReader = { _ in [:] }
+
+  /// Returns the node's pods by UID. It may block.
+  public typealias PodReader = @Sendable (_ withListeningPorts: Bool) -> [String: LocalPod]
 
   public init(node: String, networks: [NodeNetwork]) {
     self.node = node

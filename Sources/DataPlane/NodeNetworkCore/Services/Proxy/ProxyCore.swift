@@ -25,6 +25,8 @@ public struct ProxyCore: Core, Sendable {
   private var calls: UInt64 = 0
   private var stopDue: Instant?
   private var random: PRNG
+  /// Whether the table comes from the disk cache, because the store has not responded yet.
+  public private(set) var usesCache = false
 
   public struct Configuration: Sendable {
     let node: String
@@ -49,6 +51,8 @@ public struct ProxyCore: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
     case tick
     case batch(NetworkBatch)
+    /// Records from the disk cache. They never follow a `batch`.
+    case cached(NetworkBatch)
     case hostAddresses(Set<IPAddress>)
     /// The node's ingress has the endpoints of this revision.
     case ingressFollowed(revision: Int64)
@@ -109,7 +113,7 @@ public struct ProxyCore: Core, Sendable {
     if let stopDue { return effects.append(stopDue <= now ? .stopped : .wake(stopDue)) }
     if underWay == nil, let order = nextOrder(now: now) { effects.append(.write(order)) }
     // A report without a failure says that the proxy works, so the first waits for an outcome.
-    let reports = configuration.hasStore && (obstacle == nil || report.failure != nil)
+    let reports = configuration.hasStore && !usesCache && (obstacle == nil || report.failure != nil)
     if reports, let call = reporter.callDue(now: now) { send(call, &effects) }
     let times = [underWay == nil ? orderDue : nil, reports ? reporter.nextDue : nil]
     if let due = times.compactMap({ $0 }).min() { effects.append(.wake(due)) }
@@ -121,7 +125,12 @@ public struct ProxyCore: Core, Sendable {
     let now = moment.instant
     switch event {
     case .tick, .store(.delivered): break
-    case .batch(let batch): take(batch, now: now)
+    case .batch(let batch):
+      take(batch, now: now)
+      usesCache = false
+    case .cached(let batch):
+      take(batch, now: now)
+      (usesCache, backlog.revision) = (true, nil)
     case .hostAddresses(let addresses): backlog.add(table.setHostAddresses(addresses))
     case .ingressFollowed(let revision): drained.ingress = revision
     case .written(let outcome): succeed(outcome, at: moment, &effects)

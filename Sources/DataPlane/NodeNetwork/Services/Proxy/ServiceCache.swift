@@ -1,0 +1,151 @@
+import Base
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+/// The proxy's disk cache. It saves the store's records, and provides them if the store is
+/// unavailable when the proxy starts. All file access runs on a worker thread.
+final class ServiceCache {
+  private let path: String
+  private let readPods: ProxySettings.PodReader
+  private let boot: String
+  private let loop: EventLoop
+  private let worker: WorkerPool
+  private let logger: Logger
+  private let deliver: (NetworkBatch) -> Void
+  private var writer: ServiceCacheWriter
+  /// Set while the proxy uses the cached records.
+  private var cached: CachedServices?
+  private var cachedPods: [String: LocalPod]?
+  private var hasListed = false
+  private var isWriting = false
+  private var isSyncScheduled = false
+  private var lastFailure: Errno?
+
+  /// The store has this long to respond before the cache is used.
+  private static let storeTimeout = Duration.seconds(2)
+  /// The longest time for which a change is not synced to disk, and the delay after a failure.
+  private static let syncDelay = Duration.seconds(5)
+  private static let pollSecondsMax = 10
+
+  init(
+    in directory: String, _ settings: ProxySettings, loop: EventLoop, logger: Logger,
+    deliver: @escaping (NetworkBatch) -> Void
+  ) throws(Errno) {
+    path = directory + "/services"
+    (readPods, self.loop, self.logger, self.deliver) = (settings.readPods, loop, logger, deliver)
+    boot = try Machine.bootName()
+    worker = try WorkerPool(threads: 1)
+    writer = ServiceCacheWriter(node: settings.node, boot: boot)
+    loop.schedule(after: Self.storeTimeout) { [weak self] in self?.load() }
+  }
+
+  /// Saves a batch from the store, and returns the batch that the proxy must apply.
+  func save(_ batch: NetworkBatch) -> NetworkBatch {
+    hasListed = true
+    writer.apply(batch)
+    // The kernel gets the change first.
+    loop.schedule(after: .zero) { [weak self] in self?.write() }
+    guard var cached = cached.take() else { return batch }
+    return cached.replace(with: batch)
+  }
+
+  // MARK: - Loading
+
+  private func load() {
+    guard !hasListed else { return }
+    loop.offload(to: worker) { [path, boot] in
+      Result { () throws(Errno) in CachedServices(decoding: try Files.read(path), boot: boot) }
+    } completion: { [self] outcome in
+      guard !hasListed else { return }
+      switch outcome {
+      case .failure(.notFound): break
+      case .failure(let error):
+        logger.warn("failed to read the disk cache of Services", ["path": path, "error": error])
+      case .success(nil): logger.warn("ignoring the corrupt disk cache of Services", ["path": path])
+      case .success(let services?):
+        if !services.isIntact {
+          logger.warn("ignoring corrupt changes in the disk cache of Services", ["path": path])
+        }
+        logger.warn("the store is not responding; using the disk cache of Services")
+        cached = services
+        followPods(everySeconds: 1)
+      }
+    }
+  }
+
+  /// Polls the node's pods until the store responds. The interval grows while nothing changes.
+  private func followPods(everySeconds seconds: Int) {
+    loop.offload(to: worker) { [readPods] in
+      readPods(true)
+    } completion: { [self] pods in
+      guard cached != nil else { return }
+      let hasChanged = exchange(&cachedPods, with: pods) != pods
+      if hasChanged, let batch = cached?.batch(for: pods) { deliver(batch) }
+      let next = hasChanged ? 1 : min(seconds + 1, Self.pollSecondsMax)
+      loop.schedule(after: .seconds(next)) { [weak self] in self?.followPods(everySeconds: next) }
+    }
+  }
+
+  // MARK: - Saving
+
+  private func write() {
+    guard !isWriting else { return }
+    guard writer.beginReadingPods() else { return writeChanges() }
+    isWriting = true
+    loop.offload(to: worker) { [readPods] in
+      readPods(false)
+    } completion: { [self] pods in
+      writer.setPods(pods)
+      writeChanges()
+    }
+  }
+
+  private func writeChanges() {
+    let next = writer.nextWrite()
+    isWriting = next != nil
+    guard let next else { return }
+    loop.offload(to: worker) { [path] in
+      ServiceCache.perform(next, at: path)
+    } completion: { [self] failure in
+      guard let failure else {
+        (isWriting, lastFailure) = (false, nil)
+        scheduleSync()
+        return write()
+      }
+      if exchange(&lastFailure, with: failure) != failure {
+        logger.warn("failed to write the disk cache of Services", ["path": path, "error": failure])
+      }
+      writer.writeFailed()
+      loop.schedule(after: Self.syncDelay) { [weak self] in
+        self?.isWriting = false
+        self?.write()
+      }
+    }
+  }
+
+  private static func perform(_ write: ServiceCacheWriter.Write, at path: String) -> Errno? {
+    do throws(Errno) {
+      switch write {
+      case .append(let block): try Files.open(path, [.write, .append]).write(block)
+      case .replace(let file):
+        try Files.makeFolders(Files.folder(of: path))
+        try Files.replace(path, with: file)
+      }
+      return nil
+    } catch {
+      // An outdated cache would replace newer rules in the kernel when the proxy restarts.
+      for file in [path, path + ".new"] { try? Files.remove(file) }
+      return error
+    }
+  }
+
+  private func scheduleSync() {
+    guard !exchange(&isSyncScheduled, with: true) else { return }
+    loop.schedule(after: Self.syncDelay) { [self] in
+      isSyncScheduled = false
+      // If this fails, a power failure loses the latest changes, as it can within the delay.
+      worker.run { [path] in try? Files.open(path, .write).syncData() }
+    }
+  }
+}

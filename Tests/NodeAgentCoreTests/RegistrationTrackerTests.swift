@@ -1,0 +1,28 @@
+import Base
+import EtcdAPI
+import NodeAgentCore
+import Testing
+
+@Suite struct `The registration of a Node` {
+  private typealias State = RegistrationTracker.State
+
+  /// Returns the state after a new session lists these keys.
+  private func state(from earlier: State, listing keys: String...) -> State {
+    var tracker = RegistrationTracker(node: "n1", state: earlier, entropy: 1)
+    let page = RangeResponse(
+      header: ResponseHeader(revision: 5), kvs: keys.map { KeyValue(key: Bytes($0), value: "x") })
+    var effects: [RegistrationTracker.Effect] = []
+    tracker.step(
+      [.start, .store(.answered(StoreCallID(1), .range(page)))],
+      at: Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)), into: &effects)
+    return tracker.state
+  }
+
+  @Test func `is requested again after a restore, but not after a deletion`() {
+    #expect(state(from: .unregistered, listing: "/network/nodes/n10") == .unregistered)
+    #expect(state(from: .unregistered, listing: "/network/nodes/n1") == .registered)
+    #expect(state(from: .registered) == .unregistered)
+    #expect(state(from: .deleted) == .deleted)
+    #expect(state(from: .deleted, listing: "/network/nodes/n1") == .registered)
+  }
+}
