@@ -158,12 +158,14 @@ class Rotation(lab.Case):
         [link] = links(pod)
         self.assertIn(f" F {count}\n", link.read_text())
 
-    def test_the_log_of_a_running_component_is_rotated(self):
-        log = Path(self.cluster.folder, "logs/apiserver-1.log")
-        with log.open("a") as file:
-            file.write("filler\n" * 1_500_000)
-        lab.until(lambda: log.stat().st_size < 1 << 20, "the rotation")
-        self.assertEqual(Path(f"{log}.1").read_text().count("filler\n"), 1_500_000)
+    def test_the_logs_of_a_running_component_and_of_the_supervisor_are_rotated(self):
+        logs = [Path(self.cluster.folder, f"logs/{name}.log") for name in ("apiserver-1", "supervise")]
+        for log in logs:
+            with log.open("a") as file:
+                file.write("filler\n" * 1_500_000)
+        for log in logs:
+            lab.until(lambda log=log: log.stat().st_size < 1 << 20, "the rotation")
+            self.assertEqual(Path(f"{log}.1").read_text().count("filler\n"), 1_500_000)
 
 
 @lab.slow(20)

@@ -1,18 +1,92 @@
 import Base
+import CommandKit
 import Linux
 
 /// Rotates the log files of a cluster's components.
-enum ComponentLogs {
-  /// The size at which `NAME.log` is rotated to `NAME.log.1`.
-  static let bytesMax: UInt64 = 10 << 20
+///
+/// Components append directly to their files, so that they do not depend on the supervisor. A
+/// running component keeps its file open, so the file is copied and then truncated. The component
+/// is paused between the last read and the truncation, because a line would be lost there.
+struct ComponentLogs {
+  let processes: ClusterProcesses
 
-  /// Rotates a full log by copying and truncating it, because the component keeps the file open.
-  /// A line that is written between the last read and the truncation is lost.
-  static func rotateInPlace(_ path: String) throws(Errno) {
-    guard Files.exists(path), try Files.status(path).size > bytesMax else { return }
+  /// The size at which `NAME.log` is rotated to `NAME.log.1`.
+  private static let bytesMax: UInt64 = 10 << 20
+  /// A thread that waits for the disk stops late. This is well below the store's election timeout.
+  private static let pauseTimeout = Duration.milliseconds(50)
+
+  /// Opens the log for a process that is about to start.
+  func open(_ name: String) throws(Errno) -> FileDescriptor {
+    let path = processes.folder.log(of: name)
+    if try Self.isFull(path), try writers(of: name).isEmpty {
+      try Files.rename(path, to: path + ".1")
+    }
+    return try Files.open(path, [.write, .create, .append], mode: 0o600)
+  }
+
+  /// Rotates the log if it is full. If its process does not pause in time, nothing changes.
+  func rotate(_ name: String) throws(Errno) {
+    let path = processes.folder.log(of: name)
+    let draft = path + ".1.new"
+    guard try Self.isFull(path) else { return }
     let log = try Files.open(path, [.read, .write])
-    let copy = try Files.open(path + ".1", [.write, .create, .truncate], mode: 0o600)
-    while case let bytes = try log.read(1 << 20), !bytes.isEmpty { try copy.write(bytes) }
+    let copy = try Files.open(draft, [.write, .create, .truncate], mode: 0o600)
+    defer { try? Files.remove(draft) }
+    try Self.copyRest(of: log, to: copy)
+    try copy.sync()
+    // A process that somebody else has stopped must stay stopped.
+    let running = try writers(of: name).filter { $0.state != "T" }
+    try Files.open(pauseMarker(name), [.write, .create], mode: 0o600).close()
+    defer {
+      for process in running { try? processes.signal(process, .continue) }
+      try? Files.remove(pauseMarker(name))
+    }
+    guard try pause(running) else { return }
+    try Self.copyRest(of: log, to: copy)
+    try Files.rename(draft, to: path + ".1")
     try log.truncate(to: 0)
+  }
+
+  /// Resumes a process that an earlier supervisor paused before it was killed.
+  func recover(_ name: String) throws(Errno) {
+    guard Files.exists(pauseMarker(name)) else { return }
+    for process in try writers(of: name) { try processes.signal(process, .continue) }
+    try Files.remove(pauseMarker(name))
+  }
+
+  private func pauseMarker(_ name: String) -> String { "\(processes.folder.run)/\(name).paused" }
+
+  private func writers(of name: String) throws(Errno) -> [ProcessStatus] {
+    [try processes.process(name), try processes.predecessor(of: name)].compactMap(\.self)
+  }
+
+  /// Stops the processes. Returns whether all their threads stopped in time.
+  private func pause(_ running: [ProcessStatus]) throws(Errno) -> Bool {
+    for process in running { try processes.signal(process, .stop) }
+    let deadline = Machine.now() + Self.pauseTimeout
+    var timer = try Epoll()
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    for process in running {
+      while try process.threadStates().contains(where: { !"TtZX".contains($0) }) {
+        guard Machine.now() < deadline else { return false }
+        try timer.wait(milliseconds: 1, into: &events)
+      }
+    }
+    return true
+  }
+
+  private static func isFull(_ path: String) throws(Errno) -> Bool {
+    guard Files.exists(path) else { return false }
+    return try Files.status(path).size > bytesMax
+  }
+
+  private static func copyRest(
+    of log: borrowing FileDescriptor, to copy: borrowing FileDescriptor
+  ) throws(Errno) {
+    // A process that logs faster than this loop copies must not keep the loop running.
+    while case let bytes = try log.read(1 << 20), !bytes.isEmpty {
+      try copy.write(bytes)
+      if bytes.count < 1 << 20 { return }
+    }
   }
 }

@@ -1,15 +1,17 @@
 import Base
+import ClusterCore
 import CommandKit
+import Daemons
 import EventLoop
 import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// Keeps the processes of `run/processes.json` running: starts what is missing, starts again what
-/// ended, takes over what a lost supervisor left running. It also renews their certificates.
+/// The cluster supervisor. It runs the processes of `run/processes.json` as `ProcessSupervision`
+/// decides, adopts those that an earlier supervisor left running, and renews their certificates.
 ///
-/// SIGTERM ends it and nothing else: `keelson down` stops the processes themselves. At SIGHUP it
-/// becomes the table's program, and keeps its pid for systemd.
+/// SIGTERM stops only the supervisor: `keelson down` stops the processes. At SIGHUP it executes the
+/// table's program, and so keeps its PID for systemd.
 final class Supervise {
   private let folder: ClusterDirectory
   private let loop: EventLoop
@@ -21,28 +23,22 @@ final class Supervise {
   private let backups: BackupTimer
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
+  private let host: CoreHost<ProcessSupervision>
+  private let system: ClusterProcesses
+  private let logs: ComponentLogs
   private var processes: [String: Supervised] = [:]
   private var program: String?
   private var isStopping = false
 
-  private static let backoff = RestartBackoff(
-    base: .milliseconds(250), longest: .seconds(30), resetAfter: .seconds(30))
   private static let repairInterval = Duration.seconds(10)
 
   /// One process of the table.
   private struct Supervised {
     var row: ProcessTable.Row
-    var state: State
-    /// Restarts in a row.
-    var streak = 0
-    var startedAt: Instant
-
-    enum State {
-      case running(Process)
-      /// Another supervisor's child: it is watched, and cannot be reaped.
-      case adopted(ProcessWatcher)
-      case waiting(LoopTimer?)
-    }
+    /// Nil while the process is not running.
+    var pid: Int32?
+    /// Reports the exit of an adopted process, which may not be a child.
+    var watcher: ProcessWatcher?
   }
 
   enum Failure: Error {
@@ -66,7 +62,10 @@ final class Supervise {
     certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: folder, logger: logger)
     backups = BackupTimer(directory: folder, loop: loop, logger: logger)
+    host = CoreHost(ProcessSupervision(), on: loop)
     do throws(Errno) {
+      system = try ClusterProcesses(folder: folder)
+      logs = ComponentLogs(processes: system)
       try Files.makeFolders(folder.logs)
       lock = try Files.open(folder.superviseLock, [.write, .create], mode: 0o600)
       boot = try HostIdentity.boot()
@@ -117,6 +116,7 @@ final class Supervise {
     } catch {
       throw .system("watch \(folder.run)", error)
     }
+    host.carryOut { [weak self] in self?.perform($0) }
     try readTable()
     updatePodRoutes()
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
@@ -148,7 +148,7 @@ final class Supervise {
   private func rotateLogs() {
     for name in ["supervise"] + processes.keys.sorted() {
       do throws(Errno) {
-        try ComponentLogs.rotateInPlace(folder.log(of: name))
+        try logs.rotate(name)
       } catch {
         logger.warn("failed to rotate a log", ["path": folder.log(of: name), "error": error])
       }
@@ -219,8 +219,9 @@ final class Supervise {
     }
     for row in table.rows where !row.isPod {
       if processes[row.name] == nil {
-        processes[row.name] = Supervised(row: row, state: .waiting(nil), startedAt: Machine.now())
-        if !adopt(row.name) { start(row.name) }
+        processes[row.name] = Supervised(row: row)
+        adopt(row.name)
+        host.take(.added(row.name, pid: processes[row.name]?.pid))
       } else {
         // A new command counts from the next start.
         processes[row.name]?.row = row
@@ -229,22 +230,18 @@ final class Supervise {
   }
 
   private func forget(_ name: String) {
-    switch processes.removeValue(forKey: name)?.state {
-    case .adopted(let watcher): watcher.cancel()
-    case .waiting(let timer?): loop.cancel(timer)
-    case .running, .waiting(nil), nil: break
-    }
+    processes.removeValue(forKey: name)?.watcher?.cancel()
+    host.take(.removed(name))
   }
 
   /// Adopted processes and predecessors may be children too.
   private func reap() {
     do throws(Errno) {
       while let (pid, exit) = try Process.pollAny() {
-        for (name, process) in processes {
-          guard case .running(let child) = process.state, child.pid == pid else { continue }
+        for (name, process) in processes where process.pid == pid && process.watcher == nil {
           logger.warn("process exited", ["process": name, "status": exit.shellCode])
           CrashCount(of: name, in: folder).record(exit)
-          ended(name)
+          exited(name, pid: pid)
         }
       }
     } catch {
@@ -252,53 +249,91 @@ final class Supervise {
     }
   }
 
-  /// Whoever renames a process's file to that of its predecessor asks for a successor beside it.
+  private func exited(_ name: String, pid: Int32) {
+    processes[name]?.pid = nil
+    processes[name]?.watcher = nil
+    let wasRequested = (try? Files.remove(folder.dismissal(of: name))) != nil
+    host.take(.exited(name, pid: pid, wasRequested: wasRequested))
+  }
+
+  /// A command requests a successor by renaming a process's PID file to that of its predecessor.
   private func startSuccessors() {
-    for (name, process) in processes
+    for name in processes.keys
     where Files.exists(folder.predecessor(of: name)) && !Files.exists(folder.identity(of: name)) {
-      switch process.state {
-      case .adopted(let watcher): watcher.cancel()
-      case .running: break
-      case .waiting: continue
-      }
+      host.take(.successorRequested(name))
+    }
+  }
+
+  // MARK: - Effects
+
+  private func perform(_ effect: ProcessSupervision.Effect) {
+    switch effect {
+    case .start(let name):
       start(name)
+      host.take(.started(name, pid: processes[name]?.pid))
+    case .inspect(let name, let pid):
+      withProcess(name, pid) { process throws(Errno) in
+        host.take(.inspected(name, pid: pid, try ProcessSample(of: process)))
+      }
+    case .probe(let name, let pid):
+      withProcess(name, pid) { process throws(Errno) in
+        try system.signal(process, LivenessProbe.signal)
+      }
+    case .kill(let name, let pid, let reason):
+      withProcess(name, pid) { process throws(Errno) in
+        logger.warn(
+          "liveness probe failed; restarting the process",
+          ["process": name, "pid": pid, "reason": reason.rawValue])
+        try system.signal(process, .kill)
+      }
+    case .wake(let due): host.wake(at: due)
+    }
+  }
+
+  /// Runs `body` unless the process has exited.
+  private func withProcess(
+    _ name: String, _ pid: Int32, _ body: (ProcessStatus) throws(Errno) -> Void
+  ) {
+    do throws(Errno) {
+      if let process = try system.process(name), process.pid == pid { try body(process) }
+    } catch {
+      guard error != .notFound, error != .noProcess else { return }
+      logger.warn("failed to check the liveness of a process", ["process": name, "error": error])
     }
   }
 
   // MARK: - Starting
 
-  /// Takes over what runs already, as its file tells.
-  private func adopt(_ name: String) -> Bool {
-    guard let identity = ProcessIdentity.read(folder.identity(of: name)) else { return false }
+  /// Adopts the process in the PID file, if it is running.
+  private func adopt(_ name: String) {
+    guard let identity = ProcessIdentity.read(folder.identity(of: name)) else { return }
     do throws(Errno) {
-      guard try identity.isAlive(boot: boot) else { return false }
+      guard try identity.isAlive(boot: boot) else { return }
       let watcher = try ProcessWatcher(pid: identity.pid, loop: loop) { [weak self] in
         self?.logger.warn("adopted process exited", ["process": name])
-        self?.ended(name)
+        self?.exited(name, pid: identity.pid)
       }
-      // Between the look and the handle the process may have ended and its pid gone to another.
-      guard try identity.isAlive(boot: boot) else {
-        watcher.cancel()
-        return false
-      }
-      processes[name]?.state = .adopted(watcher)
+      // The process may have exited since the check, and another one may have its PID.
+      guard try identity.isAlive(boot: boot) else { return watcher.cancel() }
+      processes[name]?.pid = identity.pid
+      processes[name]?.watcher = watcher
       logger.info("process adopted", ["process": name, "pid": identity.pid])
-      return true
+      try logs.recover(name)
     } catch {
       if error != .noProcess {
         logger.error(
           "failed to resume monitoring a running cluster component",
           ["process": name, "error": error])
       }
-      return false
     }
   }
 
   private func start(_ name: String) {
     guard let row = processes[name]?.row else { return }
-    processes[name]?.startedAt = Machine.now()
+    processes[name]?.watcher?.cancel()
+    processes[name] = Supervised(row: row)
     do throws(Errno) {
-      let log = try openLog(name)
+      let log = try logs.open(name)
       var specification = ProcessSpecification(row.arguments[0], Array(row.arguments.dropFirst()))
       specification.descriptors = [nil, log.rawValue, log.rawValue]
       specification.folder = "/"
@@ -314,40 +349,10 @@ final class Supervise {
       let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: boot)
       // Recorded before it runs: a successor of this supervisor finds it, and starts no second one.
       try Files.replace(folder.identity(of: name), with: identity.line)
-      processes[name]?.state = .running(try gated.open())
+      processes[name]?.pid = try gated.open().pid
       logger.info("process started", ["process": name, "pid": pid])
     } catch {
       logger.error("failed to start a cluster component", ["process": name, "error": error])
-      ended(name)
     }
-  }
-
-  private func ended(_ name: String) {
-    guard var process = processes[name] else { return }
-    let ran = Machine.now() - process.startedAt
-    var delay = Duration.zero
-    if wasDismissed(name) || ran >= Self.backoff.resetAfter {
-      // Nothing says that it cannot run, so it is started again at once.
-      process.streak = 0
-    } else {
-      delay = Self.backoff.delay(streak: process.streak)
-      process.streak += 1
-    }
-    process.state = .waiting(
-      loop.schedule(after: delay) { [weak self] in self?.start(name) })
-    processes[name] = process
-  }
-
-  /// Takes the mark of whoever has ended the process in order to have it started anew.
-  private func wasDismissed(_ name: String) -> Bool {
-    (try? Files.remove(folder.dismissal(of: name))) != nil
-  }
-
-  private func openLog(_ name: String) throws(Errno) -> FileDescriptor {
-    let path = folder.log(of: name)
-    if Files.exists(path), try Files.status(path).size > ComponentLogs.bytesMax {
-      try Files.rename(path, to: path + ".1")
-    }
-    return try Files.open(path, [.write, .create, .append], mode: 0o600)
   }
 }

@@ -20,6 +20,7 @@ public func runAddOnProcess(
 ) -> Int32 {
   do {
     let loop = try EventLoop()
+    try loop.respondToLivenessProbes()
     Signal.pipe.ignore()
     let logger = Logger(name, minimum: try values.logLevel())
     let worker = try start(values.apiClient(loop: loop), loop, logger)

@@ -30,6 +30,7 @@ private func runMonitor(_ values: FlagValues) throws {
   let settings = try MonitorFlags(values: values).settings()
   let logger = Logger("monitor", minimum: try values.logLevel())
   let loop = try EventLoop()
+  try loop.respondToLivenessProbes()
   var isEnding = false
   // This comes before any other thread runs, which must not take the signals.
   let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }

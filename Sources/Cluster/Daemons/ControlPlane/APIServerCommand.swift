@@ -246,6 +246,7 @@ private func serve(
 ) -> Int32 {
   do {
     let loop = try EventLoop()
+    try loop.respondToLivenessProbes()
     let ending = Ending(loop: loop) {
       logger.info("shutting down; closing watches and completing in-flight requests")
     }

@@ -226,6 +226,7 @@ struct ComponentCommand: Sendable {
   ) -> Int32 {
     do {
       let loop = try EventLoop()
+      try loop.respondToLivenessProbes()
       let ending = Ending(loop: loop) {
         logger.info("shutting down; leaving leader election")
       }

@@ -21,6 +21,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
   let logger = Logger("agent")
   do {
     let loop = try EventLoop()
+    try loop.respondToLivenessProbes()
     let ending = Ending(loop: loop) { logger.info("shutting down; pods keep running") }
     var children: (() -> Void)?
     // Before any other thread runs: it must not take the signals.

@@ -31,6 +31,7 @@ private func runNameServer(_ values: FlagValues) throws {
   let predecessor = try values.predecessor()
   let logger = Logger("dns", minimum: try values.logLevel())
   let loop = try EventLoop()
+  try loop.respondToLivenessProbes()
   var isEnding = false
   // Before any other thread runs: it must not take the signals.
   let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }

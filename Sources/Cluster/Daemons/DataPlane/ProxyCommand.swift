@@ -41,6 +41,7 @@ private func runProxy(_ values: FlagValues) throws {
     ? nil : try values.socketAddress("healthz-bind-address")
   let logger = Logger("proxy", minimum: try values.logLevel())
   let loop = try EventLoop()
+  try loop.respondToLivenessProbes()
   let ending = Ending(loop: loop) {
     logger.info("shutting down; the forwarding rules stay in place")
   }

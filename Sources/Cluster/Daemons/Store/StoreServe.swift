@@ -25,6 +25,7 @@ extension Command {
       complain("error verifying flags, \(error). See 'keelson store serve --help'.")
       return 2
     }
-    return StoreProcess.run(configuration, arguments: ProcessArguments.texts)
+    return StoreProcess.run(
+      configuration, arguments: ProcessArguments.texts, livenessSignal: LivenessProbe.signal)
   }
 }

@@ -2,7 +2,7 @@ import Base
 import Crypto
 import EventLoop
 import KVStore
-import Linux
+public import Linux
 import StoreServerCore
 import Transport
 import WAL
@@ -12,8 +12,11 @@ public enum StoreProcess {
   /// Serves on the calling thread until a signal or a failure. Says on the log what went wrong.
   ///
   /// Returns the process' exit code: 0 after a signal, 1 after a failure. After a repair the
-  /// process restarts itself with `arguments`.
-  public static func run(_ configuration: StoreConfiguration, arguments: [String]) -> Int32 {
+  /// process restarts itself with `arguments`. The main event loop reads and discards
+  /// `livenessSignal`.
+  public static func run(
+    _ configuration: StoreConfiguration, arguments: [String], livenessSignal: Signal
+  ) -> Int32 {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
     // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
@@ -21,7 +24,7 @@ public enum StoreProcess {
     Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
     Machine.speedUpChecksums()
     do {
-      if case .exit(let code) = try serve(configuration) { return code }
+      if case .exit(let code) = try serve(configuration, livenessSignal) { return code }
       try restart(with: arguments)
     } catch {
       let log = configuration.log
@@ -46,13 +49,15 @@ public enum StoreProcess {
   private static let logPatience = Duration.seconds(1)
 
   private static func serve(
-    _ configuration: StoreConfiguration
+    _ configuration: StoreConfiguration, _ livenessSignal: Signal
   ) throws(StartError) -> StoreServer.Ending {
     let loop = try system("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
     let signals = try system("cannot handle signals") { () throws(Errno) in
       // Before any thread starts, or that thread takes them.
-      try SignalSource([.terminate, .interrupt], loop: loop) { shell.leave($0) }
+      try SignalSource([.terminate, .interrupt, livenessSignal], loop: loop) {
+        if $0 != livenessSignal { shell.leave($0) }
+      }
     }
     defer { signals.close() }
     // What waits before and after the member's life does so here, where no client is heard.

@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 public import CommandKit
+import Daemons
 import EventLoop
 import Linux
 
@@ -25,6 +26,7 @@ extension Command {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
     // Before any other thread runs: it must not take the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in loop.stop() }
+    try loop.respondToLivenessProbes()
     Signal.pipe.ignore()
     let plan = try ClusterPlan.existing(in: folder)
     var port: BootstrapPort?

@@ -1,0 +1,37 @@
+import Base
+import ClusterCore
+import Daemons
+import Linux
+
+extension ProcessSample {
+  /// Reads the state of a process from /proc.
+  init(of process: ProcessStatus) throws(Errno) {
+    let lines = try Files.read("/proc/\(process.pid)/status").text.split(byte: "\n")
+    func hasProbe(in field: String) -> Bool {
+      let mask = lines.lazy.compactMap { $0.removingPrefix(field + ":\t") }.first
+      let bits = mask.flatMap { UInt64($0, radix: 16) } ?? 0
+      return bits >> UInt64(LivenessProbe.signal.number - 1) & 1 == 1
+    }
+    let probe: Probe =
+      if !hasProbe(in: "SigBlk") { .unsupported } else if hasProbe(in: "ShdPnd") { .pending } else {
+        .idle
+      }
+    // The other threads matter only if the main thread does not respond.
+    let states = probe == .pending ? try process.threadStates() : [process.state]
+    let isBusy = states.contains { "RDt".contains($0) }
+    self.init(
+      probe: probe, activity: process.state == "T" ? .stopped : isBusy ? .busy : .sleeping,
+      cpuTime: process.cpuTime)
+  }
+}
+
+extension ProcessStatus {
+  /// Returns the current `state` of each thread of the process.
+  func threadStates() throws(Errno) -> [Character] {
+    try Files.list("/proc/\(pid)/task").compactMap { thread in
+      // The thread may have exited since it was listed.
+      let line = try? Files.read("/proc/\(pid)/task/\(thread)/stat").text
+      return line.flatMap(ProcessStatus.parse)?.state
+    }
+  }
+}
