@@ -9,6 +9,7 @@ has a real folder at /var/lib/keelson. The link has no way out. Under --run, `on
 a machine and `power m1 off|on` switches it; `ssh -F $SSH_CONFIG 10.50.0.1` reaches m1 if the root is Debian's.
 """
 
+import contextlib
 import http.client
 import json
 import os
@@ -155,6 +156,23 @@ class Machine:
     def kubectl(self, *words, **options):
         """Runs kubectl beside the machines, with this machine's kubeconfig."""
         return lab.run(lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.disk}/kubeconfig", *words, **options).stdout
+
+    @contextlib.contextmanager
+    def partitioned(self, others, directions=("input", "output")):
+        """Drops the IP packets from or to `others`. Clients beside the machines still reach this one."""
+        addresses = ", ".join(other.address for other in others)
+        chains = "".join(f"chain {hook} {{ type filter hook {hook} priority -10; "
+                         f"ip {'saddr' if hook == 'input' else 'daddr'} {{ {addresses} }} drop; }}; " for hook in directions)
+        self.run(f"nft 'table ip partition {{ {chains}}}'")
+        try:
+            yield
+        finally:
+            self.run("nft delete table ip partition")
+
+    def pid_of(self, process):
+        """Returns the PID of a component in the machine's PID namespace."""
+        name = "supervise.lock" if process == "supervise" else f"{process}.pid"
+        return (self.disk / "run" / name).read_text().split(" ")[0]
 
     def traces(self):
         """Returns a line for each thing that a cluster may leave on a machine."""
