@@ -1891,7 +1891,7 @@ a lease and is deleted when that lease expires.
 | `/nodes/<node>/actual/volumes/<name>` | The result of a volume request: the volume's path or an error | Node agent | `local-provisioner` |
 | `/nodes/<node>/desired/ingress/<namespace>.<name>` | An Ingress that the node serves, with its certificates and private keys | `ingress` | Node proxy |
 | `/nodes/<node>/actual/ingress` | Which Ingresses haproxy serves, and which parts of them were skipped | Node proxy | `ingress` |
-| `/nodes/<node>/actual/node` | The node's properties and resources | Node agent | `node-lifecycle` |
+| `/nodes/<node>/actual/node` | The node's properties and resources, and whether the agent has seen its Node | Node agent | `node-lifecycle` |
 | `/nodes/<node>/actual/proxy` | Leased: the proxy's mode and errors, how often it restored modified kernel rules, and a store revision up to which it has applied all changes | Node proxy | `drain`, `node-lifecycle` |
 | `/nodes/<node>/actual/balancer` | Leased: the node's networks and the load balancer addresses that it announces | Node proxy | `load-balancer` |
 | `/nodes/<node>/heartbeat` | Leased and empty: the key exists while the node agent is running | Node agent | `node-lifecycle` |
@@ -3245,7 +3245,8 @@ been counted.
 | `failedJobsHistoryLimit` (default 1) | The number of failed Jobs to keep |
 
 A CronJob never creates two Jobs for the same scheduled time (in UTC). After any downtime or suspension, only the most
-recent missed run starts.
+recent missed run starts. If a wrong clock has left `lastScheduleTime` more than 5 minutes in the future, the field is
+reset to the current time, and the CronJob gets a `FutureScheduleTime` event.
 
 A Job that you create with `kubectl create job --from` counts toward the CronJob's `successfulJobsHistoryLimit` or
 `failedJobsHistoryLimit`, but not toward `concurrencyPolicy`. The CronJob records an `UnexpectedJob` event for that Job.
@@ -4103,6 +4104,22 @@ them in the table `keelson-ipvs`.
   table.
 - After `nft flush ruleset`, you can restore the proxy's table by passing saved `nft list ruleset` output to `nft -f`.
 
+## Start without the store
+
+The proxy caches Services, endpoints and nodes in `nodes/NAME/proxy/services` (`keelson proxy --data-dir`). It appends each
+change to this file, and syncs the file within 5 seconds. If the store does not respond within 2 seconds after the proxy
+starts, the proxy writes its rules from the cache, in either mode. Port 10256 then reports the node as healthy, but
+`/readyz` fails until the store responds. A corrupt cache is ignored with a warning. If only its latest changes are
+corrupt, the proxy uses the state before them.
+
+After a reboot, the node's pods have new IP addresses. The proxy reads them from the node agent's directory
+(`keelson proxy --agent-dir`). A pod that was an endpoint becomes one again when it listens on the Service's TCP or UDP
+target port; its readiness probe is not used. A Service that has such a pod uses only this node's pods until the store
+responds, because the cached addresses of other nodes' pods may be outdated too.
+
+Ingress, BGP and the announcement of load balancer IPs do not use the cache, and wait for the store. For network policies,
+see `keelson help network-policies`.
+
 ## Limits
 
 ### IPVS mode
@@ -4733,12 +4750,16 @@ for policies.
 The nftables tables for policies remain in place while the node agent or the store is unavailable. If another program
 changes or deletes a table, the node agent restores it within 10 s.
 
+The node agent saves policies and namespace labels in `nodes/NAME/network-policies` before it applies them. After a reboot,
+it enforces the saved policies if the store does not respond within 3 s. Pod IPs are not saved, because they may have
+changed. Until the store responds, selectors therefore match only the node's own pods.
+
 ## Limits
 
 - Other nodes do not match a new pod against policy selectors until the pod's status contains its IP.
-- If the store is unavailable when a node agent starts, the agent cannot load policies. A node that was already
-  enforcing policies starts only `hostNetwork` pods until the store responds. A node that was not enforcing policies
-  waits 3 s and then starts all pods.
+- A node that starts without the store does not know the policies that changed while the node was off. If its saved
+  policies are corrupt, or if only the node agent restarted and the nftables tables still exist, the node starts only
+  `hostNetwork` pods until the store responds.
 - If any policy exists, every node can read the labels of all pods.
 - Policy rules identify a pod by the IPs in the pod's status. With CNI plugins, a pod can therefore bypass policies to
   reach its node through an IPv6 link-local address. If the plugin connects pods to a bridge, the pod can also reach
@@ -7134,7 +7155,8 @@ host takes over the existing Node, with its labels, taints and pods.
 control plane hosts. The generated kubeconfig and the `kubernetes` Service use this address.
 
 One control plane host holds the virtual IP at a time. If that host fails, another one takes over the address within two
-seconds. A host also releases the address if its API server or the store does not respond for several seconds.
+seconds. A host also releases the address if its API server or the store does not respond for several seconds. A host
+that cannot reach a quorum of the store holds the address only while no other host responds to ARP for it.
 
 The virtual IP relies on ARP, which most cloud networks ignore. In a cloud, put a load balancer in front of port 6443 of
 the control plane hosts. Pass the load balancer's DNS name or address to `keelson init --tls-san`. In an existing
@@ -7885,7 +7907,16 @@ Keelson needs `CAP_SYS_RESOURCE` to set a negative `oom_score_adj`.
 After a reboot without `keelson node shutdown`, the node agent restarts the pods saved in its `--dir` directory,
 according to their `restartPolicy`. If the store (Keelson's etcd) does not respond within 10 seconds, the pods start
 anyway and receive their service account tokens later. Pods that use ConfigMaps or Secrets wait for the store, and
-containers with `imagePullPolicy: Always` wait for the registry.
+containers with `imagePullPolicy: Always` wait for the registry. Services and network policies work from copies on the
+node's disk (`keelson help proxy`).
+
+## Delete a Node
+
+As with the kubelet, a Node that you delete stays deleted while its node agent keeps running. The node's pods are deleted
+after 40 seconds. To register the Node again, restart the node agent, for example with `keelson up --restart` on that host.
+The new Node has the labels and taints from the agent's flags, and on a control plane host the label
+`node-role.kubernetes.io/control-plane`. A node agent that was not connected to the store at the time of the deletion
+registers its Node again when it reconnects. To remove a host permanently, see `keelson help hosts`.
 
 ## Node failure
 
@@ -7986,6 +8017,15 @@ directories.
 
 The volumes of pods are in `/var/lib/keelson/nodes/NODE/pods/UID/volumes`. To exclude their mounts from node-exporter,
 add `var/lib/keelson/.+` to its `--collector.filesystem.mount-points-exclude` pattern.
+
+## Logs of Keelson's components
+
+Each component appends to `logs/NAME.log` in the cluster directory. Every 10 seconds, the cluster supervisor rotates the
+logs that exceed 10 MiB, including its own: it copies the file to `NAME.log.1` and truncates it. The component is paused
+during the truncation, so no line is lost. Without a cluster supervisor, components keep logging, but nothing is rotated.
+
+A server logs at most five failed TLS handshakes per minute. The next warning states how many were suppressed. A
+connection that closes without sending any data, such as a TCP health check, is not logged.
 
 ## Limits
 
@@ -10452,7 +10492,7 @@ rolls back a replicated service if the update makes no progress for 5 minutes. I
 - `max_replicas_per_node` is enforced only if its value is 1. After `keelson node update --availability pause`, the node
   still runs new tasks of global services.
 - Keelson has no equivalent of `docker node promote` or `docker node demote`.
-- `keelson node rm` deletes the Node object, but a running node agent registers the node again. To remove a host
+- `keelson node rm` deletes the Node object, but the node agent registers the node again when it restarts. To remove a host
   permanently, use `keelson hosts remove`.
 - The `inspect` subcommands, such as `keelson service inspect`, print only the commonly used fields. With `--pretty`,
   the output is YAML.
@@ -11043,7 +11083,7 @@ so that clients can resume watches.
 | Page | Covers |
 |---|---|
 | `reconcilers` | The controller manager, the scheduler, and the purpose of each reconciler |
-| `supervisor` | The pod supervisor: pod directories, logs, exit codes and crash recovery |
+| `supervisor` | The pod supervisor: pod directories, logs, exit codes and crash recovery; restarts of components |
 | `contributing` | Building, testing, adding a reconciler or a kind, and releasing |
 | `credits` | Third-party data and libraries, and their licenses |
 
@@ -11202,8 +11242,10 @@ If a reconciler's atomic write does not fit in one store transaction, the object
 `TransactionTooLarge` event. An example is a StatefulSet with more than 120 `volumeClaimTemplates`.
 
 """#),
-  ManualPage(topic: "supervisor", aliases: [], chapter: "Internals", title: "The pod supervisor", text: #"""
-# The pod supervisor
+  ManualPage(topic: "supervisor", aliases: [], chapter: "Internals", title: "The pod supervisor and the cluster supervisor", text: #"""
+# The pod supervisor and the cluster supervisor
+
+The cluster supervisor restarts Keelson's own components: see "The cluster supervisor" below.
 
 Each pod has a small process, `keelson pod-supervisor`, that is the parent of the pod's containers. To inspect a pod's
 files on node `n1`, run these commands as root on that host:
@@ -11320,8 +11362,33 @@ new supervisor is also killed within 10 seconds of starting, the agent delays th
 second to 60 seconds). While no supervisor is running, a container's stdout and stderr each buffer up to 64 KiB. When a
 buffer is full, the container's writes block. If a container was terminating, its full grace period starts again.
 
+## The cluster supervisor
+
+`keelson up`, `init` and `join` start one cluster supervisor per host. It runs the host's components, including the host
+agent and the processes of add-ons. If the cluster supervisor is replaced, the new one adopts the running components.
+
+A component that exits is restarted immediately. If it exits again within 30 seconds, the restart is delayed
+(exponential backoff from 250 ms to 30 seconds).
+
+Every 10 seconds, the cluster supervisor sends each component SIGURG as a liveness probe. The component's main event loop
+must read the signal. The probe does not depend on the store, the network or any other component, so an outage causes no
+restarts. A component that does not respond is killed with SIGKILL and restarted. Pods keep running, and
+`logs/supervise.log` records the reason.
+
+| State of the unresponsive component | Killed after | If it has not responded to this supervisor yet |
+|---|---|---|
+| Stopped by a signal | 8 probe periods (80 seconds) | The same |
+| All threads are sleeping | 8 probe periods | 60 probe periods |
+| Running | 5 minutes of CPU time | 1 hour of CPU time |
+| Waiting for a CPU, the disk or a debugger | Never | Never |
+
+Time in which the host was suspended or the cluster supervisor was stopped does not count.
+
 ## Limits
 
+- The liveness probe does not detect a blocked thread other than the main event loop. Components that run as static pods
+  are not probed.
+- Nothing probes the cluster supervisor itself. systemd restarts it only if it exits.
 - If a container exits while no pod supervisor is running, the container's buffered output is lost.
 - If a pod supervisor is killed, the node agent takes over recording the containers' exit codes. If the agent then
   restarts, an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. On Linux 6.15 or later,
@@ -11355,6 +11422,7 @@ ONLY_TARGETS=RaftTests swift test                 # build and run one unit test 
 | `Tests/run` | Installs packages, builds the release and debug binaries, and runs the unit tests and the regular end-to-end tests. |
 | `.ci/run` | Does the same as `Tests/run`, and also runs the linters, the simulator and one slice (subset) of the slow tests. |
 | `.ci/whole` | Runs the upgrade and package tests, thousands of simulations, and all end-to-end tests at full size. Takes two to three hours on two cores. |
+| `.ci/whole soak` | Runs a four-host cluster for 90 minutes with pod churn, power failures and partitions. Run `.ci/whole prepare` first. |
 
 End-to-end tests use the release binary, or the binary that the environment variable `KEELSON` specifies. Containers and
 pod networks run in network namespaces that have no external route. Failed tests are never retried. Some unit tests
