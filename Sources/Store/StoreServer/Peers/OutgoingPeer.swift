@@ -25,6 +25,8 @@ final class OutgoingPeer: ChannelDelegate {
   private var stalledSince: Instant?
   private var unsentBefore = 0
   private var isDropping = false
+  /// Whether the peer's URLs have changed since the current connection was dialed.
+  private var hasNewURLs = false
   /// Frames wait here while this attempt catches up with the peer's own connection; otherwise nil.
   /// An answer to its first words, such as a vote, would else be lost and cost a time-out.
   private var held: (frames: [[Bytes]], byteCount: Int)?
@@ -54,7 +56,7 @@ final class OutgoingPeer: ChannelDelegate {
     self.name = name
     guard urls != self.urls else { return }
     self.urls = urls
-    nextURL = 0
+    (nextURL, hasNewURLs) = (0, true)
     dialNow()
   }
 
@@ -126,6 +128,9 @@ final class OutgoingPeer: ChannelDelegate {
 
   /// The peer is alive: it has just dialled us.
   func heard() {
+    // The peer has restarted at its new address. Nothing closes a connection to an address that no
+    // longer exists, and TCP would take minutes to time out.
+    if hasNewURLs, case .connected(let channel) = state { channel.abort() }
     if !isConnected, held == nil { held = ([], 0) }
     dialNow()
   }
@@ -140,6 +145,7 @@ final class OutgoingPeer: ChannelDelegate {
     guard case .waiting(let timer) = state else { return }
     if let timer { transport.loop.cancel(timer) }
     let url = urls[nextURL % urls.count]
+    if url == urls[0] { hasNewURLs = false }
     nextURL += 1
     if let address = url.literalAddress { return connect(to: address, url) }
     state = .resolving
