@@ -57,6 +57,8 @@ public struct TLSSettings: Hashable, Sendable {
   /// The peer's certificate counts whatever its dates are. This is for a port at which certificates
   /// ask for their successors.
   public var ignoresDates = false
+  /// Whether a server ignores the `DenyList` of `trustedFile`, because it checks clients itself.
+  public var ignoresDenyList = false
   public var policy = TLSPolicy()
 
   public init(
@@ -102,6 +104,8 @@ public struct TLSSettings: Hashable, Sendable {
 public final class TLSContext: Sendable {
   public let settings: TLSSettings
   private let loaded: Mutex<Loaded>
+  /// The deny list as last read. The list is nil if the file is invalid.
+  private let denied = Mutex<(stamp: Stamp?, list: DenyList?, version: Int)>((nil, DenyList(), 0))
 
   private struct Loaded: Sendable {
     var context: ContextHandle
@@ -165,6 +169,22 @@ public final class TLSContext: Sendable {
     return try TLSSession(currentContext(), settings, serverName: serverName)
   }
 
+  /// Returns a server's deny list and a number that changes with it, or nil if there is no such
+  /// file. `list` is nil if the file is invalid; the server must then reject all certificates.
+  public func denyList() -> (list: DenyList?, version: Int)? {
+    guard settings.role == .server, !settings.ignoresDenyList,
+      let path = settings.trustedFile.map(DenyList.path(forTrustedFile:)),
+      let stamp = Self.stamp(of: path)
+    else { return nil }
+    return denied.withLock { denied in
+      // Reading may have failed for a temporary reason, such as a lack of file descriptors.
+      if denied.stamp != stamp || denied.list == nil {
+        denied = (stamp, DenyList(file: path), denied.version + 1)
+      }
+      return (denied.list, denied.version)
+    }
+  }
+
   private func currentContext() -> ContextHandle {
     let stamps = TLSContext.stamps(of: settings)
     return loaded.withLock { loaded in
@@ -185,14 +205,15 @@ public final class TLSContext: Sendable {
     [
       settings.credentials?.certificateFile, settings.credentials?.privateKeyFile,
       settings.trustedFile,
-    ].map { path in
-      guard let path else { return nil }
-      var stamp = copenssl_stamp()
-      guard unsafe copenssl_file_stamp(path, &stamp) == 1 else { return nil }
-      return Stamp(
-        device: stamp.device, inode: stamp.inode, size: stamp.size,
-        modifiedNanoseconds: stamp.modified_nanoseconds)
-    }
+    ].map { $0.flatMap(stamp(of:)) }
+  }
+
+  private static func stamp(of path: String) -> Stamp? {
+    var stamp = copenssl_stamp()
+    guard unsafe copenssl_file_stamp(path, &stamp) == 1 else { return nil }
+    return Stamp(
+      device: stamp.device, inode: stamp.inode, size: stamp.size,
+      modifiedNanoseconds: stamp.modified_nanoseconds)
   }
 }
 

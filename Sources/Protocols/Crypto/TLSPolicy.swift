@@ -82,7 +82,7 @@ public struct TLSPolicy: Hashable, Sendable {
 }
 
 extension Certificate {
-  fileprivate func hasAlternativeName(_ host: String) -> Bool {
+  func hasAlternativeName(_ host: String) -> Bool {
     let flags = UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
     return unsafe X509_check_host(pointer, host, 0, flags, nil) == 1 || covers(address: host)
   }

@@ -181,6 +181,12 @@ internal import COpenSSL
     return identity
   }
 
+  /// The certificate that the peer has presented, if any.
+  public var peerCertificate: Certificate? {
+    guard let pointer = unsafe SSL_get1_peer_certificate(ssl) else { return nil }
+    return unsafe Certificate(owning: pointer)
+  }
+
   /// `TLSv1.3` and the like.
   public var version: String { unsafe String(cString: SSL_get_version(ssl)) }
 

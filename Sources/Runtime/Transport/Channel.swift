@@ -65,6 +65,7 @@ public class Channel {
   private var delegate: (any ChannelDelegate)?
   private var state = State.connecting
   private var timer: LoopTimer?
+  private var denyListTimer: LoopTimer?
   /// Plaintext of this turn, where there is a session.
   private var plaintext = ByteBuffer()
   private var isEncryptScheduled = false
@@ -377,7 +378,7 @@ public class Channel {
     switch outcome {
     case .failure(let error): fail(error)
     case .success(true):
-      if let refusal = refusalOfPeerName { return fail(refusal) }
+      if let refusal = refusalOfPeerName ?? checkDenyList(after: nil) { return fail(refusal) }
       becomeOpen()
       for bytes in waiting { session?.receive(bytes) }
       waiting.removeAll()
@@ -394,6 +395,23 @@ public class Channel {
     let name = session?.peer?.commonName ?? ""
     if settings.allowedPeerNames.contains(exactly: name) { return nil }
     return .protocolFailure(reason: "the peer's certificate CN \"\(name)\" is not allowed")
+  }
+
+  /// Returns an error if the client's certificate is on the server's deny list. Otherwise, repeats
+  /// the check every second, so that a revocation also closes open connections.
+  private func checkDenyList(after checked: Int?) -> TLSError? {
+    guard let (list, version) = settings.tls?.denyList() else { return nil }
+    if version != checked {
+      guard let certificate = session?.peerCertificate else { return nil }
+      guard let list else { return .protocolFailure(reason: "the deny list is invalid") }
+      if list.denies(certificate) { return .protocolFailure(reason: "certificate revoked") }
+    }
+    denyListTimer = loop.schedule(after: .seconds(1)) { [weak self] in
+      guard let self else { return }
+      denyListTimer = nil
+      if let refusal = checkDenyList(after: version) { end(.tls(refusal)) }
+    }
+    return nil
   }
 
   private func becomeOpen() {
@@ -455,6 +473,8 @@ public class Channel {
     guard state != .closed else { return }
     state = .closed
     cancelTimer()
+    if let denyListTimer { loop.cancel(denyListTimer) }
+    denyListTimer = nil
     connection?.abort()
     connection = nil
     loop.submitLocally { [self] in hearClosed(because: reason) }
