@@ -1930,7 +1930,10 @@ Each host of a multi-host cluster runs a host agent, the process named `keeper`.
 |---|---|---|---|
 | `/election/<reconciler>/<lease>` | A candidate in a reconciler's leader election; the candidate with the oldest key is the leader | Controller managers, schedulers | Other candidates; API servers, for `componentstatuses` |
 | `/cluster/hosts/<name>` | A host's address, roles and pod CIDR | `keelson init`, `keelson join`, host agents on control plane hosts | Host agents |
-| `/cluster/removed-hosts/<uid>` | Empty: records that the host was removed or replaced | `keelson reset`, `keelson hosts remove`, control plane hosts | All hosts |
+| `/cluster/removed-hosts/<uid>` | The name, roles and removal time of a removed or replaced host; earlier releases leave it empty | `keelson reset`, `keelson hosts remove`, control plane hosts | All hosts |
+| `/cluster/settings` | The values of `keelson settings`, encrypted | `keelson settings` | Host agents |
+| `/cluster/settings-lock` | Leased: the uid of the host that is applying the settings | Host agents on control plane hosts | Host agents |
+| `/cluster/host-agents/<uid>` | A host's version, and whether it has applied the settings | Host agents on store and control plane hosts | Host agents, `keelson settings` |
 | `/cluster/backups/<host>` | The last success and failure of the host's scheduled backups | That control plane host | All hosts |
 | `/cluster/backups/<host>/manual` | The last manual backup on the host | That control plane host | All hosts |
 | `/backup-settings` | The settings of scheduled backups, with the passphrase and the S3 credentials | `keelson backups config` | Store and control plane hosts |
@@ -2558,8 +2561,8 @@ When you build or load an image, use a tag other than `latest`. With `latest`, t
 
 ## Registry mirrors and credentials
 
-The file `registries.yaml` in the cluster directory uses the same format as in k3s, and is read on every pull. Each host
-needs its own copy. This example shows all supported keys; any other key is reported as an error.
+The file `registries.yaml` in the cluster directory uses the same format as in k3s, and is read on every pull. To send the
+file to all nodes of a multi-host cluster, see `keelson help host-changes`. This example shows all supported keys; any other key is reported as an error.
 
 ```yaml
 mirrors:
@@ -3475,7 +3478,7 @@ profiles:
 
 `keelson up` reads the scheduler configuration from `scheduler.yaml` in the cluster directory (by default,
 `/var/lib/keelson` for root and `~/.keelson` for other users). After you change the file, run `keelson down` and
-`keelson up`. To start a scheduler manually, pass the file with `--config`:
+`keelson up`. For a multi-host cluster, see `keelson help host-changes`. To start a scheduler manually, pass the file with `--config`:
 
 ```sh
 keelson scheduler --config scheduler.yaml --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key \
@@ -5193,7 +5196,7 @@ On a host with iptables, ufw or firewalld, Keelson adds rules for the cluster's 
 | An attacker has | The attacker can | Recovery |
 |---|---|---|
 | Permission to create pods | Use all Secrets and service accounts of that namespace; become root on nodes, unless Pod Security is enforced | Delete the RoleBinding; rotate the Secrets |
-| Root on a node | Control that node's pods; read their Secrets, ConfigMaps and tokens; read the cluster's host, Service and endpoint lists | `keelson hosts remove NAME`; rotate the CAs and those Secrets |
+| Root on a node | Control that node's pods; read their Secrets, ConfigMaps and tokens; read the cluster's host, Service and endpoint lists | `keelson hosts remove NAME`; rotate those Secrets and `agent-ca` |
 | A join token for nodes | Add nodes under unused names, and read the Secrets of pods that are scheduled there | `keelson token delete ID`; treat each added host as a compromised node |
 | A user's certificate | Use the RBAC permissions of that user and its groups until the certificate expires | Delete the bindings, or rotate `api-ca` |
 | The administrator's `kubeconfig` | Do everything, including becoming root on all nodes; RBAC cannot restrict the group `system:masters` | Rotate `api-ca`; check all nodes |
@@ -5205,7 +5208,8 @@ With a node's credentials, an attacker can read only the Secrets that the node's
 or their pods. However, by default, control plane hosts are also nodes and run pods. An attacker who becomes root
 through one of those pods controls the cluster.
 
-Individual certificates cannot be revoked. To invalidate one before it expires, rotate its CA with
+Removing a host revokes its certificates (`keelson help host-changes`). Other certificates cannot be revoked. To
+invalidate one before it expires, rotate its CA with
 `keelson certs rotate-ca` (`keelson help pki`). By default, a token for `keelson join` expires after 24 hours. For a
 token that lets store hosts or control plane hosts join, the default is 2 hours.
 
@@ -5580,7 +5584,7 @@ least one must be in the API server's `--api-audiences`.
 
 ## Limits
 
-- Certificates cannot be revoked. Use short validity periods, and delete a user's RBAC bindings to remove access.
+- User certificates cannot be revoked. Use short validity periods, and delete a user's RBAC bindings to remove access.
 - Unlike kubelets, Keelson's node agents do not use CSRs. Their certificates are renewed automatically (`keelson help pki`).
 - You can create a CSR object that contains a malformed request, but no certificate is issued for it.
 - The controller manager reads the signing CA files only at startup.
@@ -5783,7 +5787,8 @@ The node agent's flag `--host-processes=off` forbids host processes on that node
 are already running. The flag does not affect static pods.
 
 ```sh
-keelson up --agent-flag host-processes=off    # this host; with keelson init, also every host that joins
+keelson up --agent-flag host-processes=off              # this host; replaces all of its saved agent flags
+keelson settings set --agent-flag host-processes=off    # all hosts of a multi-host cluster
 ```
 
 ## When pods are checked
@@ -6478,6 +6483,7 @@ the directory, and `rm -r` would delete their files too.
 | `status` | Check the health of the store and all hosts |
 | `troubleshooting` | Causes and fixes of common problems, by symptom |
 | `hosts` | High availability: set up a multi-host cluster, add and remove hosts, recover from failures |
+| `host-changes` | Change a host's address or roles, change settings on all hosts, convert a single-host cluster |
 | `fleet` | Set up and upgrade many hosts over SSH from an inventory file |
 | `upgrades` | Upgrade a running cluster, and roll back |
 | `backups` | Back up a cluster, and restore it on the same host or a new one |
@@ -6541,8 +6547,7 @@ kubectl get nodes
 - Every application namespace enforces the `baseline` or `restricted` Pod Security Standard. There is no cluster-wide
   default. Check with `kubectl get namespaces -L pod-security.kubernetes.io/enforce`.
 - Pods that run directly on the host, without a container, are forbidden unless you need them. To forbid them, run
-  `keelson up --agent-flag host-processes=off` on each node. That command replaces all saved agent flags, so also pass
-  every `--agent-flag` that you set before (`keelson help pod-security`).
+  `keelson settings set --agent-flag host-processes=off` (`keelson help pod-security`).
 - NetworkPolicies restrict traffic between applications (`keelson help network-policies`).
 - Unused join tokens are revoked. List them with `keelson token list`, and revoke them with `keelson token delete ID`.
 
@@ -6999,7 +7004,7 @@ keelson token create
 | The host clocks differ by more than five minutes | Synchronize the clocks, for example with `systemd-timesyncd` |
 | The name is already in use | Choose another `--name`, or create the token with `--replace NAME` to replace that host |
 | There is a router between the hosts | Recreate the cluster with `keelson init --overlay vxlan` |
-| The cluster was created with `keelson up` | Hosts cannot join this cluster. Create the cluster with `keelson init` |
+| The cluster was created with `keelson up` | Run `keelson init --convert` on that cluster's host (`keelson help host-changes`) |
 | The host was removed from a cluster | Run `keelson reset` on the host, then join again |
 | The join was interrupted | Run `keelson up` on the host to finish joining |
 
@@ -7010,7 +7015,8 @@ More information, including all required ports: `keelson help hosts`.
 # Set up a high availability cluster
 
 This guide sets up a three-host cluster that keeps running if any one host fails. It also explains how to add and remove
-hosts, and how to recover from failures. To automate these steps over SSH, see `keelson help fleet`.
+hosts, and how to recover from failures. To change a host's address or roles, or the settings of all hosts, see
+`keelson help host-changes`. To automate these steps over SSH, see `keelson help fleet`.
 
 In short, run these commands as root:
 
@@ -7030,9 +7036,8 @@ systemctl enable --now keelson              # on every host, to start Keelson at
 - Synchronized clocks. `keelson join` fails if the clocks differ by more than five minutes.
 - An unused IP address in the hosts' subnet, as the Kubernetes API's virtual IP. This guide uses 10.0.0.100. In a cloud,
   use a load balancer instead: see "API virtual IP and load balancers" below.
-- A `registries.yaml` file on each host, if you use a registry mirror (`keelson help images`). `keelson join` does not
-  copy this file.
-- No existing cluster on the hosts. To delete an existing single-host cluster and its data, run `keelson down --purge`.
+- No existing cluster on the hosts. To keep a single-host cluster on the first host, add `--convert` in step 1
+  (`keelson help host-changes`). To delete one and its data, run `keelson down --purge`.
 
 ## Step 1: Create the cluster
 
@@ -7045,7 +7050,10 @@ keelson init --api-address 10.0.0.100
 Add `--overlay vxlan` if there are routers between the hosts, or if the network drops packets from pod IP addresses, as
 most cloud networks do. You cannot change this setting later.
 
-The output contains two `keelson join` commands: one for worker nodes, and one with `--roles all` for control plane
+If you use a registry mirror (`keelson help images`), run `keelson settings set --registries FILE` next, so that all nodes
+get that file.
+
+The output of `keelson init` contains two `keelson join` commands: one for worker nodes, and one with `--roles all` for control plane
 hosts.
 
 ## Step 2: Join the other two hosts
@@ -7189,6 +7197,9 @@ add-on data, run `keelson reset --purge`, which also works after an earlier rese
 If you run `keelson hosts remove` for a running host, that host stops its components and pods. `keelson up` cannot start
 a removed host again.
 
+Both commands revoke the host's certificates. A removed control plane host still knows the CA private keys. For details,
+see `keelson help host-changes`.
+
 ## Recover from failures
 
 | Situation | Action |
@@ -7196,7 +7207,7 @@ a removed host again.
 | All hosts were powered off | Start them in any order. If the store has no quorum within 30 seconds, `keelson up` fails. The started processes keep running and wait for the other hosts. |
 | A host lost its disk | Run `keelson token create --replace NAME --roles ROLES` on a control plane host, then join the host again with the same address. |
 | A host lost only its `store` directory | Run `keelson up`. A new store member replaces the old one and copies the data from the other members. |
-| A host needs a different address, name or role | Run `keelson reset`, then join again. If the name changes, see `keelson help storage` to reuse the host's volumes. |
+| A host has a new address | Run `keelson up --address ADDRESS` on it. See `keelson help host-changes`. |
 
 If a majority of the store members is permanently lost (loss of quorum):
 
@@ -7230,11 +7241,6 @@ In iptables, ufw and firewalld, Keelson opens the following ports to traffic fro
 
 - Hosts communicate over IPv4. Each host uses a /24 subnet of `--cluster-cidr`, so the default `--cluster-cidr` (a /16)
   allows 256 hosts.
-- You cannot change the settings of `keelson init` for all hosts at once. To change `--agent-flag`, `--apiserver-flag`,
-  `--quota-backend-bytes` or `--proxy-mode`, run `keelson up` with that flag on each host. Also edit `registries.yaml`
-  and `scheduler.yaml` on each host separately.
-- Hosts cannot join a cluster that was created with `keelson up`. To migrate the objects of such a cluster, use
-  `kubectl get -o yaml` and `kubectl apply`.
 - Keep the round-trip time between store hosts below 50 ms, because members elect a new leader after 0.6 seconds without
   a heartbeat.
 - When a store host fails, the control plane can use the store again within 3 seconds, and nodes within 7 seconds. If
@@ -7242,9 +7248,155 @@ In iptables, ufw and firewalld, Keelson opens the following ports to traffic fro
 - `kubectl proxy` can reach pods only if the API server's host also has the `node` role.
 - Control plane hosts with the `node` role run ordinary pods unless you taint them. Their Nodes have the label
   `node-role.kubernetes.io/control-plane`.
-- A removed host cannot renew its certificates, but they remain valid until they expire. To revoke the host's access
-  earlier, rotate the CAs (`keelson help pki`). Disconnect a removed control plane host from the network before the
-  rotation, because its `pki/cluster.key` file can decrypt the new CA private keys.
+
+"""#),
+  ManualPage(topic: "host-changes", aliases: ["settings", "revocation"], chapter: "Operations", title: "Change hosts and cluster settings", text: #"""
+# Change hosts and cluster settings
+
+This page explains how to change a multi-host cluster (`keelson help hosts`) without losing data.
+
+```sh
+keelson up --address 10.0.0.7                     # on a host whose address has changed
+keelson up --roles all --token TOKEN              # on a worker node, to add a control plane and a store member
+keelson settings set --agent-flag max-pods=200    # on a control plane host, for all hosts
+keelson init --convert                            # on a single-host cluster, to let other hosts join
+```
+
+Upgrade the control plane hosts before you use these commands. If a command is interrupted, run it again.
+
+## Change a host's address
+
+If a host no longer has its address, `keelson up` fails and prints the command to run:
+
+```sh
+keelson up --address 10.0.0.7
+```
+
+The command updates the host list, the host's store member and its certificates. The other hosts then update their
+server lists, routes and firewall rules. The host keeps its name, pod CIDR and volumes, and running pods keep running.
+The new address must not belong to another host or to the API. On a worker node, it must also be the source address of
+the node's traffic to the control plane hosts.
+
+| Situation | What else to do |
+|---|---|
+| The host has the only store member | Run `keelson up --server 10.0.0.7` on every other host afterwards. |
+| The control plane hosts have a firewall | Run `keelson token create` on one of them first. This opens port 6444 to unknown addresses. |
+| The host runs add-ons | Run `keelson addon enable NAME` for each add-on afterwards. |
+| Several store hosts change | Change one at a time, because the other members must have a quorum. |
+| The other store members have no quorum, as in a store with two members | Stop the other store hosts. Run `keelson down`, then `keelson up --address 10.0.0.7 --force-new-cluster`. Then run `keelson up --server 10.0.0.7` on every other host. Writes that this host's member has not received are lost. |
+
+To rename a host, run `keelson reset` and join again. To reuse its volumes, see `keelson help storage`.
+
+## Change a host's roles
+
+Run `keelson up --roles` on the host. Unless the host is a control plane host, it needs a join token that allows all of
+the new roles:
+
+```sh
+keelson token create --roles all          # on a control plane host; the token is the word after the address
+keelson up --roles all --token TOKEN      # on the worker node
+keelson up --roles node                   # later, to make it a worker node again
+```
+
+Pods keep running as long as the host has the `node` role. A host that gives up a role deletes the private keys of that
+role, and the data of its store member. Copies of those keys stay valid, so remove a host that you do not trust instead.
+
+Keelson refuses a change, before it changes anything, in these cases:
+
+- No other host has the `store` or `control-plane` role that you remove.
+- The remaining store members would have no quorum.
+- You remove the `node` role, and the node has the volume of a bound PVC, or pods that `kubectl drain` would evict.
+- You remove the `control-plane` role, and the host runs add-ons.
+
+## Change settings on all hosts
+
+Run `keelson settings` on a control plane host:
+
+```sh
+keelson settings set --apiserver-flag max-requests-inflight=800 --registries ./registries.yaml
+keelson settings                                  # show the settings, and which hosts have applied them
+keelson settings unset registries.yaml            # return to the default
+keelson settings retry                            # continue after a failure
+```
+
+| Flag of `keelson settings set` | Setting | Restarts |
+|---|---|---|
+| `--agent-flag NAME=VALUE` | `agent-flag.NAME` | Node agents |
+| `--apiserver-flag NAME=VALUE` | `apiserver-flag.NAME` | API servers |
+| `--quota-backend-bytes BYTES` | `quota-backend-bytes` | Store members |
+| `--proxy-mode MODE` | `proxy-mode` | Service proxies |
+| `--registries FILE` | `registries.yaml` | Nothing |
+| `--scheduler-config FILE` | `scheduler.yaml` | Schedulers |
+
+The command validates the settings, stores them, and waits for the running hosts. Hosts apply the settings one at a time,
+and pods keep running. Joining hosts receive the settings before they start. Files that a setting refers to, such as an
+audit policy or a registry's CA certificate, must already exist on the hosts.
+
+| State of a host | Meaning |
+|---|---|
+| `Applied`, `Applying` | The host has applied the settings, or is restarting its components. If a host fails while it applies them, the others wait for five minutes. |
+| `Pending` | The host is off, or it is not its turn. It applies the settings later. |
+| `Waiting` | The host restarts its store member as soon as all members are healthy. |
+| `Failed` | The host has returned to its previous settings. No further host applies the new ones, and the command exits with code 1. |
+| `Unsupported` | The host's release is too old. It applies the settings after an upgrade. |
+
+A host keeps a value of its own: a flag that you passed to `keelson join` or `keelson up` on that host, or a file that
+you edited there. `keelson settings` lists these overrides. To remove one, delete the file, or run
+`keelson up --agent-flag=` or `keelson up --apiserver-flag=`. When you first set a setting, hosts that have the same
+value as the control plane host that you use do not count as having an override.
+
+The store has the settings only in encrypted form, which control plane hosts can read. They send `registries.yaml` only to
+hosts with the `node` role. `keelson settings` prints a digest instead of a file's contents.
+
+## Convert a single-host cluster
+
+To let other hosts join a cluster that you created with `keelson up`, run this command while the cluster is running:
+
+```sh
+keelson init --convert --api-address 10.0.0.100
+```
+
+The cluster keeps its objects, store keys, CAs, volumes and images. It stops during the conversion, so pods restart as
+after `keelson down`. You cannot undo the conversion.
+
+- The host is named after the first Node, `n1`, and gets all roles. Other Nodes are deleted. Drain them and delete
+  their PVCs first; otherwise, the command refuses.
+- One store member on port 2379 replaces the previous members. Stop your own store clients first. Afterwards, point them
+  to the new endpoint.
+- You can pass the flags of `keelson init`, except `--pki`, `--static-pods`, `--runtime`, `--cluster-cidr` and
+  `--dual-stack`.
+- Run `keelson addon enable NAME` for each add-on afterwards.
+
+If the conversion is interrupted, run `keelson up`. If `keelson hosts` then fails, run the conversion again.
+
+## Certificates of removed hosts
+
+`keelson reset`, `keelson hosts remove` and a replacement revoke a host's client certificates. The store, the API servers
+and the node agents reject them, and close open connections within about a second. The bootstrap server tells the host
+only that it was removed. A new host can join under the same name.
+
+Each host keeps the revocations in `pki/host-history.json` and `pki/*.denied.json`, so restoring the store does not undo
+them. A host that was off learns of a removal when it reconnects. If you restore a backup on a new host, repeat the
+removals that happened after the backup.
+
+| Credential of the removed host | After the removal |
+|---|---|
+| Certificates of the node, the store member and the control plane | Rejected by all hosts, except those that run a release without revocation. `keelson hosts remove` names such hosts. |
+| Certificates that an earlier release issued with the same name on all hosts, such as `root` | Rejected as soon as all store and control plane hosts are upgraded. This includes your own copies of such certificates, from any host. |
+| The administrator's `kubeconfig`, and certificates of add-ons | Still valid, because users and pods may have copies. Rotate the CAs to reject them. |
+| The CA private keys of a control plane host | Still valid until you rotate the CAs |
+
+**Revocation does not stop an attacker who controls a control plane host**, because that host can issue new
+certificates. Disconnect the host from the network, and then rotate all CAs (`keelson help pki`). While the host can reach
+the store, it can decrypt the new CA private keys with its `pki/cluster.key`. It also knows the service account signing
+key and all Secrets, which a CA rotation does not replace. After a compromise, create a new cluster.
+
+## Limits
+
+- A host's address and roles cannot change in the same command.
+- The API virtual IP cannot change, so control plane hosts must stay in its subnet.
+- A host that has the only store member can change its address only if it also has the `control-plane` role.
+- The ports of add-ons, such as the registry, do not check for revoked certificates.
 
 """#),
   ManualPage(topic: "fleet", aliases: [], chapter: "Operations", title: "Manage hosts over SSH with an inventory file", text: #"""

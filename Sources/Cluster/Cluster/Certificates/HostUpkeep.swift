@@ -22,22 +22,24 @@ struct HostUpkeep {
     var upkeep = CertificateUpkeep(plan: plan, folder: folder, renewsAll: renewsAll)
     guard plan.membership != nil else { return try upkeep.run() }
     try SharedAuthorities.kept(in: folder)?.keep(in: folder)
+    try HostDenyLists(plan: plan, folder: folder).write()
     if plan.roles.contains(.controlPlane) {
       upkeep.scope = .leaves
       return try upkeep.run()
     }
     var outcome = Outcome()
-    // A control plane host of an older release omits the address from a node's serving certificate.
-    let isDue = try renewsAll || nextRenewal(requiresNodeAddress: false) == nil
+    // A control plane host of an older release omits the address from a node's serving certificate,
+    // and the host's uid from client certificates.
+    let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {
         outcome.made = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
       } catch {
-        // Otherwise the certificates still work, and the next check requests the address again.
+        // Otherwise the certificates still work, and the next check requests the names again.
         if isDue { throw error }
       }
     }
-    guard let due = try nextRenewal(requiresNodeAddress: false) else {
+    guard let due = try nextRenewal(requiresAllNames: false) else {
       throw CommandError(
         "the certificates that were just issued to this host are already due for renewal",
         advice: "check that the clocks of this host and the control plane hosts are correct")
@@ -47,11 +49,12 @@ struct HostUpkeep {
   }
 
   /// Returns nil if a certificate must be renewed now.
-  private func nextRenewal(requiresNodeAddress: Bool = true) throws -> WallTime? {
+  private func nextRenewal(requiresAllNames: Bool = true) throws -> WallTime? {
     let (now, validity) = (Machine.wallTime(), plan.certificateTerms.leafValidity)
     var due = WallTime(milliseconds: .max)
     for var leaf in Leaf.all(of: plan, in: folder) {
-      if !requiresNodeAddress, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
+      if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
+      if !requiresAllNames { leaf.hostNames.removeAll { $0.hasSuffix(bytes: DenyList.domain) } }
       guard let known = try files.leaf(leaf.name),
         let signer = try files.certificates(leaf.door.authority).first,
         leaf.isMet(by: known, signer: signer, at: now, validity: validity)

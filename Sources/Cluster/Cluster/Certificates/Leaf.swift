@@ -41,7 +41,9 @@ struct Leaf {
   }
 
   /// Lists the leaves that the plan's host needs.
-  static func all(of plan: ClusterPlan, in folder: ClusterDirectory) -> [Leaf] {
+  static func all(of plan: ClusterPlan, in folder: ClusterDirectory, withAddOns: Bool = true)
+    -> [Leaf]
+  {
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
     let network = plan.activeNetwork(in: folder)
     var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
@@ -55,7 +57,12 @@ struct Leaf {
     if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
     let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
     leaves += plan.membership.map(Self.leaves(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
-    leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) }
+    if let uid = plan.membership?.host.uid {
+      for index in leaves.indices where leaves[index].isRevocable {
+        leaves[index].hostNames.append(hostName(ofUID: uid))
+      }
+    }
+    if withAddOns { leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) } }
     for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
     return leaves
   }
@@ -70,7 +77,14 @@ struct Leaf {
   }
 
   /// Returns the O by which a registrar knows this very host.
-  static func group(of host: Host) -> String { "host:" + host.uid }
+  static func group(ofUID uid: String) -> String { "host:" + uid }
+
+  /// Returns the DNS name by which a deny list selects the client certificates of one host.
+  static func hostName(ofUID uid: String) -> String { uid + DenyList.domain }
+
+  /// Whether the certificate is revoked when its host is removed. Users copy the administrator's
+  /// certificate to other machines, so that one is not.
+  var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
 
   /// Returns the certificate that a node's agent, proxy and name server show to the store.
   static func storeClient(ofNode node: String, in plan: ClusterPlan) -> Leaf {
@@ -145,7 +159,8 @@ struct Leaf {
 
   private static func leaves(of membership: Membership) -> [Leaf] {
     let host = membership.host
-    let client = Leaf(name: hostFile, door: .storeNodes, user: host.name, groups: [group(of: host)])
+    let client = Leaf(
+      name: hostFile, door: .storeNodes, user: host.name, groups: [group(ofUID: host.uid)])
     let registrar = Leaf(
       name: registrarFile, door: .storeNodes, user: host.name, usage: .server,
       addresses: ["\(host.address)"])

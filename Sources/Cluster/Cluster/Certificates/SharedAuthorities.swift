@@ -112,7 +112,7 @@ struct SharedAuthorities: Hashable, Sendable {
     return keys
   }
 
-  private static var keyNames: [String] {
+  static var keyNames: [String] {
     TrustDomain.allCases.flatMap {
       [$0.authority, $0.authority + TrustDomainAuthorities.successorSuffix]
     }

@@ -40,6 +40,34 @@ struct HostRegistration {
     return true
   }
 
+  /// Writes this host's address and roles to a record that differs, and returns true in that case.
+  /// `isStarting` means that no change can be in progress, because the caller has the lock of `up`.
+  func updateRecord(in records: ClusterRecords, _ store: HostStore, isStarting: Bool) async throws
+    -> Bool
+  {
+    let host = try plan.requireMembership().host
+    guard let record = records.roster[host.name], record.uid == host.uid else { return false }
+    switch host.disagreement(with: record) {
+    case .rolesChanging where isStarting: throw CommandError(.rolesChanging(record.roles))
+    case .addressChanging where isStarting, .recordOutdated: break
+    case .rolesChanging, .addressChanging, nil: return false
+    }
+    if plan.roles.isServer {
+      _ = try await store.change(to: host, in: plan, historyIn: folder, loop: loop)
+    } else {
+      _ = try await BootstrapClient(folder: folder, loop: loop).change(to: host, token: nil, plan)
+    }
+    return true
+  }
+
+  /// Returns true if this host is known to be removed. The store rejects the certificates of such a
+  /// host, so this asks the bootstrap servers.
+  func isRemoved() async throws -> Bool {
+    let uid = try plan.requireMembership().host.uid
+    if try HostHistory(in: folder, adding: ClusterRecords()).removed.contains(uid) { return true }
+    return await BootstrapClient(folder: folder, loop: loop).isRemoved(plan)
+  }
+
   /// A node cannot write the host list, so the bootstrap server does that as part of a renewal. The
   /// server's history may be more complete than the node's.
   private func registerNode(_ host: Host, _ history: HostHistory, _ roster: HostList) async throws {
@@ -89,6 +117,7 @@ extension HostHistory {
     let stored = Files.exists(path) ? try Files.read(path) : Bytes()
     self.init(try? JSONValue(parsing: stored))
     record(records.roster, removed: records.removed)
+    record(records.revocations, hosts: records.roster, reports: records.reports)
   }
 
   /// Only the host agent writes the file, so this takes no lock.

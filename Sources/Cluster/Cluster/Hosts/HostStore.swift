@@ -3,6 +3,7 @@ import ClusterCore
 import CommandKit
 import EtcdAPI
 import JSON
+import Linux
 import NodeAgentCore
 import Objects
 import StoreClient
@@ -11,12 +12,24 @@ import StoreClient
 struct ClusterRecords: Sendable {
   static let prefix = Bytes("/cluster/")
   fileprivate static let hostsPrefix = Bytes("/cluster/hosts/")
-  /// Each removed host has an empty key below this prefix, named by its uid.
+  /// Each removed host has a key below this prefix, named by its uid. The value is its
+  /// `HostRevocation`, or empty.
   fileprivate static let removedPrefix = Bytes("/cluster/removed-hosts/")
   fileprivate static let authoritiesKey = Bytes("/cluster/authorities")
+  /// The `HostAgentReport` of each host, by uid.
+  static let reportsPrefix = "/cluster/host-agents/"
+  static let settingsKey = Bytes("/cluster/settings")
+  /// The uid of the host that is applying the settings.
+  static let settingsLockKey = Bytes("/cluster/settings-lock")
 
   private var hosts: [Bytes: Host] = [:]
   fileprivate var tombstones: Set<String> = []
+  /// The uids of the tombstones that have a revocation.
+  fileprivate var storedRevocations: Set<String> = []
+  private(set) var revocations: [String: HostRevocation] = [:]
+  private(set) var reports: [String: HostAgentReport] = [:]
+  private(set) var settings: SealedSettings?
+  private(set) var settingsLockHolder: String?
   /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
   /// Older releases write no tombstones.
   private(set) var removed: Set<String> = []
@@ -33,7 +46,16 @@ struct ClusterRecords: Sendable {
       let uid = key.dropFirst(Self.removedPrefix.count).text
       tombstones.insert(uid)
       removed.insert(uid)
+      if let revocation = HostRevocation(json) {
+        revocations[uid] = revocation
+        storedRevocations.insert(uid)
+      }
     }
+    if let uid = key.text.removingPrefix(Self.reportsPrefix) {
+      reports[String(uid)] = HostAgentReport(json)
+    }
+    if key == Self.settingsKey { settings = SealedSettings(json) }
+    if key == Self.settingsLockKey { settingsLockHolder = value?.text }
     if key.hasPrefix(Self.hostsPrefix) { hosts[key] = Host(json) }
   }
 
@@ -45,7 +67,12 @@ struct ClusterRecords: Sendable {
       take(entry.key, event.type == .put ? entry.value : nil)
       revision = entry.modRevision
     }
-    if let host = before.host(removedIn: roster) { removed.insert(host.uid) }
+    guard let host = before.host(removedIn: roster) else { return }
+    removed.insert(host.uid)
+    // A replacement has received its certificates by now, and the revocation could include them.
+    if revocations[host.uid] == nil, roster[host.name] == nil {
+      revocations[host.uid] = HostRevocation(of: host, at: Machine.wallTime())
+    }
   }
 }
 
@@ -89,7 +116,10 @@ struct HostStore {
       let put = PutRequest(key: Self.key(of: host.name), value: Bytes(host.json.text()))
       var writes = [RequestOp(request: .put(put))]
       if let old = records.roster[host.name], old.uid != host.uid {
-        writes.append(Self.tombstone(old.uid))
+        writes += [
+          Self.deletion(Self.reportKey(of: old)),
+          Self.tombstone(old.uid, HostRevocation(of: old, at: Machine.wallTime())),
+        ]
       }
       if try await commit(writes, ifUnchangedSince: records) { return host }
     }
@@ -99,18 +129,21 @@ struct HostStore {
   func restoreRemovals(of history: HostHistory, in records: ClusterRecords) async throws {
     for host in records.roster.hosts where history.removed.contains(host.uid) {
       // A host that has replaced this one goes on using the Node.
-      let writes = Self.removal(of: host, keepsNode: history.hasHost(named: host.name))
+      let writes = Self.removal(
+        of: host, history.revocations[host.uid], keepsNode: history.hasHost(named: host.name))
       // After a conflict, the caller's watch delivers the change and it calls again.
       guard try await commit(writes, ifUnchangedSince: records) else { return }
     }
     // One write at a time, for the same reason.
-    if let uid = history.removed.subtracting(records.tombstones).min() {
-      _ = try await commit([Self.tombstone(uid)], ifUnchangedSince: records)
+    let missing = history.removed.subtracting(records.tombstones)
+      .union(Set(history.revocations.keys).subtracting(records.storedRevocations))
+    if let uid = missing.min() {
+      _ = try await commit(
+        [Self.tombstone(uid, history.revocations[uid])], ifUnchangedSince: records)
     }
   }
 
-  private func commit(_ writes: [RequestOp], ifUnchangedSince records: ClusterRecords) async throws
-    -> Bool
+  func commit(_ writes: [RequestOp], ifUnchangedSince records: ClusterRecords) async throws -> Bool
   {
     let isUnchanged = Compare(
       result: .less, target: .mod, key: ClusterRecords.prefix,
@@ -122,35 +155,50 @@ struct HostStore {
   /// Removes a host with its member and its Node. Cut short, it may be repeated.
   func remove(_ host: Host) async throws {
     if let member = try await member(of: host) { _ = try await client.memberRemove(id: member.id) }
+    let writes = Self.removal(of: host, HostRevocation(of: host, at: Machine.wallTime()))
     do throws(StoreError) {
-      _ = try await client.txn(TxnRequest(success: Self.removal(of: host)))
+      _ = try await client.txn(TxnRequest(success: writes))
     } catch {
       // A store that is over its quota accepts only deletions. The control hosts see these, and
       // write the tombstone later.
       guard error.description.contains(bytes: "database space exceeded") else { throw error }
-      _ = try await client.txn(TxnRequest(success: Self.removal(of: host).dropLast()))
+      _ = try await client.txn(TxnRequest(success: writes.dropLast()))
     }
   }
 
   /// Returns the deletions that remove a host, followed by its tombstone.
-  private static func removal(of host: Host, keepsNode: Bool = false) -> [RequestOp] {
-    // While the heartbeat exists, the Node would be registered again.
-    let ofNode = [NodeKeys(node: host.name).heartbeat, nodeKey(host.name)]
-    let keys = [key(of: host.name)] + (host.roles.contains(.node) && !keepsNode ? ofNode : [])
-    return keys.map { RequestOp(request: .deleteRange(DeleteRangeRequest(key: $0))) } + [
-      tombstone(host.uid)
-    ]
+  private static func removal(of host: Host, _ revocation: HostRevocation?, keepsNode: Bool = false)
+    -> [RequestOp]
+  {
+    [key(of: host.name), reportKey(of: host)].map(deletion)
+      + (host.roles.contains(.node) && !keepsNode ? deletions(ofNode: host.name) : [])
+      + [tombstone(host.uid, revocation)]
   }
 
-  private static func tombstone(_ uid: String) -> RequestOp {
+  /// While the heartbeat exists, the Node would be registered again.
+  static func deletions(ofNode name: String) -> [RequestOp] {
+    [NodeKeys(node: name).heartbeat, nodeKey(name)].map(deletion)
+  }
+
+  static func deletion(_ key: Bytes) -> RequestOp {
+    RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))
+  }
+
+  static func reportKey(of host: Host) -> Bytes { Bytes(ClusterRecords.reportsPrefix + host.uid) }
+
+  private static func tombstone(_ uid: String, _ revocation: HostRevocation?) -> RequestOp {
     let key = Bytes(joining: [ClusterRecords.removedPrefix, Bytes(uid)])
-    return RequestOp(request: .put(PutRequest(key: key, value: Bytes())))
+    return RequestOp(
+      request: .put(PutRequest(key: key, value: Bytes(revocation?.json.text() ?? ""))))
   }
 
   /// Returns the member that is, or is to be, on a host.
   func member(of host: Host) async throws -> Member? {
-    let url = ClusterPlan.Member(of: host).peerURL(at: host.address)
-    return try await client.memberList().members.first { $0.peerURLs.contains(url) }
+    let own = ClusterPlan.Member(of: host)
+    let members = try await client.memberList().members
+    // After an interrupted change of the address, only the name matches.
+    return members.first { $0.name == own.name }
+      ?? members.first { $0.peerURLs.contains(own.peerURL(at: host.address)) }
   }
 
   func hasHeartbeat(_ node: String) async throws -> Bool {

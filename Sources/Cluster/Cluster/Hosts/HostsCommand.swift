@@ -74,6 +74,7 @@ extension Command {
       }
       if let host = roster[name] { try await store.remove(host) }
       say("host \(name) removed")
+      if let host = roster[name] { say(try await store.revocationNotice(for: host, in: folder)) }
       return 0
     }
   }

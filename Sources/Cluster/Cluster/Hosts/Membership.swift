@@ -6,7 +6,7 @@ import Linux
 
 /// A host's place in a cluster of several hosts.
 struct Membership: Hashable, Sendable {
-  let host: Host
+  var host: Host
   /// The network in which the host has its address.
   let hostNetwork: IPv4Range
   /// Nil unless the host is a node of a cluster with both families.
@@ -111,7 +111,7 @@ extension ClusterPlan {
     guard let membership else {
       throw CommandError(
         "this command requires a multi-host cluster, but this is a single-host cluster",
-        advice: "create a multi-host cluster with 'keelson init'; see 'keelson help hosts'")
+        advice: "convert it with 'keelson init --convert'; see 'keelson help host-changes'")
     }
     return membership
   }

@@ -77,12 +77,13 @@ private struct Departure {
       throw CommandError(
         "this host runs a single-host cluster, so a reset would delete the cluster")
     }
+    let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+    if try await registration.isRemoved() { return nil }
     let store = try store()
     let roster = try await store.closing {
       do {
         // After a restore, the control hosts reserve this host's name until it leaves.
-        _ = try await HostRegistration(plan: plan, folder: folder, loop: loop).ensure(
-          in: store.records(), store)
+        _ = try await registration.ensure(in: store.records(), store)
       } catch is HostRegistration.Rejected {
         return HostList()
       }

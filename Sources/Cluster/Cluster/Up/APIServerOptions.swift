@@ -19,7 +19,10 @@ enum APIServerOptions {
   /// since a server that refuses them would only be started again and again.
   static func flags(_ values: FlagValues) throws -> [String]? {
     guard values.isGiven("apiserver-flag") else { return nil }
-    let flags = try values.repeated("apiserver-flag").filter { !$0.isEmpty }.map(flag)
+    return try validated(try values.repeated("apiserver-flag").filter { !$0.isEmpty }.map(flag))
+  }
+
+  static func validated(_ flags: [String]) throws -> [String] {
     do {
       let parsed = try FlagSet.ofAPIServer.parse(flags)
       let given = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)

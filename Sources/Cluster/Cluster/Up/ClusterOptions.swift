@@ -151,12 +151,15 @@ struct ClusterOptions {
     if let members, ![1, 3, 5].contains(members) {
       throw BadFlag("--members: must be 1, 3 or 5; an even number adds no fault tolerance")
     }
-    if values.isGiven("quota-backend-bytes") {
-      storeQuotaBytes = values.integer("quota-backend-bytes")
-    }
-    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
+    storeQuotaBytes = try Self.quota(values)
+  }
+
+  static func quota(_ values: FlagValues) throws(BadFlag) -> Int64? {
+    guard values.isGiven("quota-backend-bytes") else { return nil }
+    guard values.integer("quota-backend-bytes") >= 4 << 20 else {
       throw BadFlag("--quota-backend-bytes: must be at least 4194304 (4 MiB)")
     }
+    return values.integer("quota-backend-bytes")
   }
 
   /// Leaves everything as it is.

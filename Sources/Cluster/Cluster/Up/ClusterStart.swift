@@ -24,6 +24,8 @@ struct ClusterStart {
   var restarts = false
   /// Whether this start is part of `keelson restore`.
   var isRestoring = false
+  /// The new address or roles of a host in a multi-host cluster.
+  var change = HostChangeOptions()
 
   /// The free disk space that a new cluster requires.
   static let freeBytesMin: UInt64 = 512 << 20
@@ -37,16 +39,18 @@ struct ClusterStart {
   /// Continues the start after `preflight` and `takeLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
+    try await HostChangeRunner(start: self).run()
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
     try await prepareCertificates(plan, isNew: earlier == nil)
-    try writeFiles(of: plan)
-    if let earlier { try endOutdated(from: earlier, to: plan) }
-    try AddOnProcesses(plan: plan, folder: folder).endOutdated()
+    // After a change of roles, a running supervisor would start the member before it is added.
+    let hasChanged = (plan.membership?.host.generation ?? 0) > 0
+    if !hasChanged { try updateProcesses(from: earlier, to: plan) }
     HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
     let arrival = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
     try await arrival.checkStanding()
     try await arrival.addMember()
+    if hasChanged { try updateProcesses(from: earlier, to: plan) }
     try await startSupervisor(plan)
     if restarts { try await ComponentRestart(plan: plan, start: self).run() }
     if waits {
@@ -54,6 +58,7 @@ struct ClusterStart {
         try await awaitProcesses(plan)
       }
       try await arrival.announce()
+      try await HostChangeRunner(start: self).updateNode(of: plan)
       try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
       let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
       if let result = try await check.run(timeout: .seconds(20)) {
@@ -160,6 +165,12 @@ struct ClusterStart {
       steps.done(door.authority, "was missing; created a new CA")
     }
     for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
+  }
+
+  private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
+    try writeFiles(of: plan)
+    if let earlier { try endOutdated(from: earlier, to: plan) }
+    try AddOnProcesses(plan: plan, folder: folder).endOutdated()
   }
 
   private func writeFiles(of plan: ClusterPlan) throws {

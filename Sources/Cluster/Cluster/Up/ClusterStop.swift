@@ -78,6 +78,12 @@ struct ClusterStop {
     }
   }
 
+  /// Stops the pods of a host that gives up the node role. Its node components must have exited.
+  func stopNode() throws {
+    try releaseHost(try ClusterProcesses(folder: folder))
+    try network?.remove()
+  }
+
   private func releaseHost(_ processes: ClusterProcesses) throws {
     // A supervisor that its agent started last may not have held its lock at the first look.
     let late = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }

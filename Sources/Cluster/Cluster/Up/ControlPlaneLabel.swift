@@ -59,6 +59,21 @@ struct ControlPlaneLabel {
     return .zero
   }
 
+  /// Removes the label from the Node, if it exists.
+  func remove(fromNode name: String, _ access: ObjectAccess) async throws {
+    let key = ObjectKey(.node, name: name)
+    while true {
+      let view = try await access.view(of: [key])
+      guard let node = view[key], node.meta.labels[Self.key] != nil else { return }
+      var unlabeled = node.json
+      unlabeled.edit("metadata") { $0.edit("labels") { $0[Self.key] = nil } }
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([.update(from: node, to: unlabeled)]), in: view, context: &context)
+      if try await access.commit(transaction) { return }
+    }
+  }
+
   /// Labels the first node of a single-host cluster. A failure is only a warning, because a cluster
   /// whose store is full must still start.
   func addToFirstNode(of plan: ClusterPlan, in folder: ClusterDirectory) async throws {

@@ -12,6 +12,7 @@ extension Command {
   ) {
     var flags = FlagSet.ofCluster("keelson up")
     ClusterOptions.declare(in: &flags)
+    HostChangeOptions.declare(in: &flags)
     flags.declare(
       "merge-kubeconfig", .boolean,
       help: "also add the cluster to $KUBECONFIG or ~/.kube/config as the current context")
@@ -42,7 +43,7 @@ extension Command {
         let start = ClusterStart(
           folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
-          restarts: values.boolean("restart"))
+          restarts: values.boolean("restart"), change: try HostChangeOptions(values))
         let users =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
         try users?.check()

@@ -97,7 +97,7 @@ struct Upgrade {
   }
 
   /// Every member has to be up to date, or stopping one more may stop the store.
-  private func checkMembers() async throws {
+  func checkMembers() async throws {
     for endpoint in plan.endpoints where !isForced {
       let store = HostStore(try access.client([endpoint]))
       do {

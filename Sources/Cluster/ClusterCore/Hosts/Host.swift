@@ -6,14 +6,18 @@ public struct Host: Hashable, Sendable {
   /// It is also the name of the host's node.
   public let name: String
   /// The other hosts reach it there.
-  public let address: IPv4Address
-  public let roles: HostRoles
+  public var address: IPv4Address
+  public var roles: HostRoles
   /// Each joining gives a new one, so an earlier host of the same name cannot pass for this one.
   public var uid = ""
   /// The host's pods have this /24 of the cluster's range, counted from 0.
   public var podRangeIndex = 0
   /// Its servers have been ready once. Until then other hosts do not call them.
   public var isServing = false
+  /// Increases with each change of the address or the roles.
+  public var generation: Int64 = 0
+
+  static let generationMax: Int64 = 1 << 40
 
   /// The number of hexadecimal digits in a new uid. Releases that did not record removals used 16.
   public static let uidLength = 32
@@ -62,13 +66,14 @@ public struct Host: Hashable, Sendable {
     self.uid = uid
     podRangeIndex = Int(index)
     isServing = json?["isServing"]?.bool == true
+    generation = min(max(0, json?["generation"]?.int64 ?? 0), Self.generationMax)
   }
 
   public var json: JSONValue {
     [
       "name": .string(name), "address": .string("\(address)"), "roles": .string("\(roles)"),
       "uid": .string(uid), "podRangeIndex": .number(JSONNumber(Int64(podRangeIndex))),
-      "isServing": .bool(isServing),
+      "isServing": .bool(isServing), "generation": .number(JSONNumber(generation)),
     ]
   }
 }

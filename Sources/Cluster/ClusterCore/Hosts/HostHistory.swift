@@ -8,6 +8,8 @@ public struct HostHistory: Hashable, Sendable {
   /// The hosts that were seen in the host list and are not known to be removed, by uid.
   private var seen: [String: Host] = [:]
   public private(set) var removed: Set<String> = []
+  /// By uid. A host that an earlier release has removed may have none.
+  public private(set) var revocations: [String: HostRevocation] = [:]
 
   public enum Registration: Hashable, Sendable {
     case registered
@@ -21,12 +23,17 @@ public struct HostHistory: Hashable, Sendable {
   public init(_ json: JSONValue? = .none) {
     for host in HostList(json?["seen"])?.hosts ?? [] { seen[host.uid] = host }
     removed = Set((json?["removed"]?.array ?? []).compactMap(\.string))
+    for member in json?["revocations"]?.object?.members ?? [] {
+      revocations[member.name] = HostRevocation(member.value)
+    }
   }
 
   public var json: JSONValue {
     [
       "seen": .array(seen.values.sorted { $0.uid < $1.uid }.map(\.json)),
       "removed": .array(removed.sorted().map(JSONValue.string)),
+      "revocations": .object(
+        JSONObject(revocations.sorted { $0.key < $1.key }.map { .init(name: $0, value: $1.json) })),
     ]
   }
 
@@ -35,6 +42,20 @@ public struct HostHistory: Hashable, Sendable {
     removed.formUnion(uids)
     for host in roster.hosts { seen[host.uid] = host }
     for uid in removed { seen[uid] = nil }
+  }
+
+  /// Adds the store's revocations. They extend to the CNs that all servers share as soon as no
+  /// remaining server depends on those. A restore does not undo either.
+  public mutating func record(
+    _ added: [String: HostRevocation], hosts: HostList, reports: [String: HostAgentReport]
+  ) {
+    revocations.merge(added) { known, new in known.includesSharedNames ? known : new }
+    guard !hosts.hosts.isEmpty,
+      includingMissing(hosts).serversWithoutHostCertificates(reports).isEmpty
+    else { return }
+    for (uid, revocation) in revocations where revocation.roles.isServer {
+      revocations[uid]?.includesSharedNames = true
+    }
   }
 
   /// Returns the host list without the removed hosts that a restore has brought back.

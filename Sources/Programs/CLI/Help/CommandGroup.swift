@@ -14,7 +14,9 @@ struct CommandGroup {
   static let all = [
     CommandGroup(
       title: "Cluster", common: [.up, .status, .down, .initialize, .join, .upgrade],
-      others: [.token, .hosts, .node, .reset, .fleet, .certs, .backup, .backups, .restore]),
+      others: [
+        .token, .hosts, .settings, .node, .reset, .fleet, .certs, .backup, .backups, .restore,
+      ]),
     CommandGroup(
       title: "Applications", common: [.apply, .get, .delete, .compose, .app],
       others: [.image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),

@@ -23,6 +23,9 @@ actor HostAgent: LoopActor {
   /// Within these times of the wall clock the certificates need no look.
   private var certificateRest: Range<WallTime>?
   private var isStoppingHost = false
+  private var latestRecords: ClusterRecords?
+  /// The time before which the cluster settings are not tried again.
+  private var nextSettingsAttempt = Machine.now()
   private var lastComplaints: [Job: String] = [:]
   /// These jobs have had news since they last began.
   private var woken: Set<Job> = []
@@ -37,6 +40,8 @@ actor HostAgent: LoopActor {
     case nodeLabel = "add the control-plane label to this host's Node"
     case certificates = "renew certificates"
     case processes = "restart processes with the current store and API server addresses"
+    case settings = "apply the cluster settings or report their status"
+    case removal = "check whether this host was removed"
   }
 
   /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
@@ -93,6 +98,8 @@ actor HostAgent: LoopActor {
       return try await Reconnection(directory: folder, loop: loop).followAPIAddress(logger: logger)
     case .nodeLabel: return try await ControlPlaneLabel(loop: loop).maintain(in: folder)
     case .certificates: return try await renewCertificates(hasNews: hasNews)
+    case .settings: return try await applySettings()
+    case .removal: return try await checkRemoval()
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)
       for name in try await ProcessReplacement(plan: plan, folder: folder, loop: loop)
@@ -195,9 +202,10 @@ actor HostAgent: LoopActor {
     let history = try HostHistory(in: folder, adding: records)
     do {
       try history.save(in: folder)
+      try HostDenyLists(plan: plan, folder: folder).write()
     } catch let failure as CommandError {
       logger.warn(
-        "failed to save the cluster's host list to pki/host-history.json",
+        "failed to save the cluster's host list and the revoked certificates",
         ["error": failure.message])
     }
     do {
@@ -205,6 +213,10 @@ actor HostAgent: LoopActor {
       if try await registration.ensure(in: records, store) {
         logger.warn(
           "registered this host again because it was missing from the cluster's host list")
+        return known
+      }
+      if try await registration.updateRecord(in: records, store, isStarting: false) {
+        logger.info("updated this host's address and roles in the cluster's host list")
         return known
       }
     } catch let rejected as HostRegistration.Rejected {
@@ -216,6 +228,8 @@ actor HostAgent: LoopActor {
     // The first host's `init` has yet to write it.
     guard !now.servers.hosts.isEmpty else { return known }
     try apply(now, on: try plan.requireMembership().host, after: known)
+    latestRecords = records
+    wake(.settings)
     do {
       if plan.roles.isServer { try await store.restoreRemovals(of: history, in: records) }
     } catch {
@@ -240,6 +254,30 @@ actor HostAgent: LoopActor {
       // The kubeconfig lists them.
       wake(.certificates)
     }
+  }
+
+  private func applySettings() async throws -> Duration? {
+    guard let latestRecords else { return nil }
+    // The host's own report wakes this job, so a failed attempt would repeat without a pause.
+    if Machine.now() < nextSettingsAttempt { return nextSettingsAttempt - Machine.now() }
+    let update = try HostSettingsUpdate(folder: folder, loop: loop, logger: logger)
+    if try await update.run(latestRecords) == .waiting {
+      nextSettingsAttempt = Machine.now() + .seconds(5)
+    }
+    // A user may remove an override at any time.
+    return Self.glanceInterval
+  }
+
+  /// A host that was unreachable during its removal can no longer read the store.
+  private func checkRemoval() async throws -> Duration {
+    let plan = try ClusterPlan.existing(in: folder)
+    if try await HostRegistration(plan: plan, folder: folder, loop: loop).isRemoved() {
+      var history = try HostHistory(in: folder, adding: ClusterRecords())
+      history.record(HostList(), removed: [try plan.requireMembership().host.uid])
+      try stopHost(because: "this host was removed from its cluster")
+      try history.save(in: folder)
+    }
+    return Self.glanceInterval
   }
 
   /// A removed host must not go on: its pods' addresses go to the next one that joins, and nobody
@@ -275,6 +313,7 @@ actor HostAgent: LoopActor {
     let upkeep = HostUpkeep(plan: plan, folder: folder, loop: loop)
     let outcome = try await upkeep.run()
     if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }
+    wake(.settings)
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
     guard try upkeep.nextStep() <= Machine.wallTime() else {
       return min(outcome.nextDue, try upkeep.nextStep())

@@ -120,6 +120,20 @@ struct BootstrapClient {
     _ = try await ask(.leave, [:], plan)
   }
 
+  /// Has this host's record changed, and returns the response. Other roles require a token.
+  func change(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws -> JSONValue {
+    let body: JSONValue = [
+      "host": host.json, "token": token.map { .string("\($0)") } ?? .null,
+      "version": .string(ProductVersion.text),
+    ]
+    return try await ask(.change, body, plan)
+  }
+
+  /// Returns false if no bootstrap server responds.
+  func isRemoved(_ plan: ClusterPlan) async -> Bool {
+    (try? await ask(.registration, [:], plan))?["isRemoved"]?.bool == true
+  }
+
   /// Saves a `join` or `renew` response, and returns the number of certificates.
   func keep(_ papers: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
     guard let authorities = SharedAuthorities(papers["authorities"]),
@@ -143,8 +157,7 @@ struct BootstrapClient {
   }
 
   /// Tries each bootstrap server until one responds.
-  private func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
-    -> JSONValue
+  func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws -> JSONValue
   {
     try PKIDirectory(cluster: folder).finishReplacement(of: Leaf.hostFile)
     let own = TLSCredentials(
@@ -176,7 +189,8 @@ struct BootstrapClient {
     // Looking a name up blocks.
     let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
-    settings.connectTimeout = .seconds(3)
+    // `up` makes the call `registration` while the cluster may be down.
+    settings.connectTimeout = .seconds(call == .registration ? 1 : 3)
     let response: HTTPResponse
     do {
       response = try await HTTPClient(loop: loop, settings: settings).send(
@@ -191,6 +205,11 @@ struct BootstrapClient {
       )
     }
     let answer = try? JSONValue(parsing: response.body)
+    if response.status == .notFound {
+      throw CommandError(
+        "the control plane host \(host) does not support the request \(call.path): "
+          + "upgrade that host first")
+    }
     guard response.status == .ok, let answer else {
       throw CommandError(
         "the request to the control plane host \(host) failed: "

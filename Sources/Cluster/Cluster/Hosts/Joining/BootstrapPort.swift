@@ -28,6 +28,8 @@ final class BootstrapPort: HTTPServerDelegate {
       trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true
+    // Each call checks the host list, and a removed host has to learn of its removal here.
+    settings.ignoresDenyList = true
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = Self.bodyBytesMax
     let server = HTTPServer(loop: loop, delegate: self, logger: registrar.logger, limits: limits)

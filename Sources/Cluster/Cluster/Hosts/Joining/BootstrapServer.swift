@@ -24,6 +24,14 @@ enum BootstrapCall: String {
   case renew
   /// A host with a certificate has itself removed.
   case leave
+  /// A host with a certificate changes its address, or with a token also its roles.
+  case change
+  /// A host with a certificate asks whether it was removed.
+  case registration
+  /// A host with a certificate gets the cluster settings, if it may apply them now.
+  case lockSettings = "lock-settings"
+  /// A host with a certificate stores its `HostAgentReport`, and releases the settings lock.
+  case report
 
   var path: String { "/v1/" + rawValue }
 }
@@ -52,9 +60,11 @@ struct BootstrapServer: Sendable {
       let body = try? JSONValue(parsing: request.body)
     else { return (.notFound, ["error": "this port serves only keelson join"]) }
     do {
-      return (.ok, try await answer(call, body, from: request.peer.identity))
+      return (.ok, try await answer(call, body, from: request.peer))
     } catch {
-      let refusal = (error as? Refusal)?.message ?? (error as? HostList.Refusal)?.message
+      let refusal =
+        (error as? Refusal)?.message ?? (error as? HostList.Refusal)?.message
+        ?? (error as? HostChangeError)?.description
       let reason = refusal ?? (error as? CommandError)?.message ?? "\(error)"
       logger.warn(
         "bootstrap request failed",
@@ -64,8 +74,9 @@ struct BootstrapServer: Sendable {
   }
 
   private func answer(
-    _ call: BootstrapCall, _ body: JSONValue, from peer: CertificateIdentity?
+    _ call: BootstrapCall, _ body: JSONValue, from client: HTTPPeer
   ) async throws -> JSONValue {
+    let peer = client.identity
     let plan = try ClusterPlan.existing(in: folder)
     let membership = try plan.requireMembership()
     let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
@@ -80,21 +91,73 @@ struct BootstrapServer: Sendable {
         ]
       case .settings:
         _ = try await applicant(body, store)
-        return ["settings": plan.settings, "api": membership.api]
+        var offered = plan
+        offered.setValues(try await store.records().settings?.opened(in: folder).values ?? [:])
+        return ["settings": offered.settings, "api": membership.api]
       case .join: return try await join(body, plan, store)
       case .renew: return try await renew(body, from: peer, plan, store)
       case .leave:
         guard let end = peer?.notAfter, Machine.wallTime() < end else {
           throw Refusal(message: "this request requires an unexpired host certificate")
         }
-        let roster = try await store.records().roster
-        let host = try Self.host(of: peer, in: roster)
-        try roster.checkRemoval(of: host.name)
+        let host = try await registeredHost(of: peer, store)
+        try await store.records().roster.checkRemoval(of: host.name)
         try await store.remove(host)
         logger.info("host left the cluster", ["host": host.name])
         return [:]
+      case .change: return try await change(body, from: client, plan, store)
+      case .registration:
+        let removed = try HostHistory(in: folder, adding: ClusterRecords()).removed
+        let groups = peer?.organizations ?? []
+        return ["isRemoved": .bool(removed.contains { groups.contains(Leaf.group(ofUID: $0)) })]
+      case .lockSettings:
+        let host = try await registeredHost(of: peer, store)
+        return ["settings": try await store.lockSettings(for: host, keyIn: folder)?.json ?? .null]
+      case .report:
+        guard let report = HostAgentReport(body) else { throw Refusal(message: "invalid report") }
+        try await store.save(report, of: try await registeredHost(of: peer, store))
+        return [:]
       }
     }
+  }
+
+  private func registeredHost(of peer: CertificateIdentity?, _ store: HostStore) async throws
+    -> Host
+  {
+    let records = try await store.records()
+    let hosts = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
+    return try Self.host(of: peer, in: hosts)
+  }
+
+  private func change(
+    _ body: JSONValue, from client: HTTPPeer, _ plan: ClusterPlan, _ store: HostStore
+  ) async throws -> JSONValue {
+    let current = try await registeredHost(of: client.identity, store)
+    guard let wanted = Host(body["host"]), (wanted.name, wanted.uid) == (current.name, current.uid)
+    else { throw Refusal(message: "a host can change only its own record") }
+    let hasToken = body["token"]?.string != nil
+    if hasToken {
+      guard try await applicant(body, store).1.replaced == nil else {
+        throw Refusal(message: "a token that replaces a host cannot change roles")
+      }
+    } else if wanted.roles != current.roles {
+      // A restore may have undone the demotion of a host.
+      guard wanted.roles == .node, wanted.generation > current.generation else {
+        throw HostChangeError.tokenRequired(wanted.roles)
+      }
+    }
+    // A node gets a serving certificate for its address, so it must prove that it has the address.
+    if !current.roles.isServer, wanted.address != current.address,
+      client.host != wanted.address.description
+    {
+      throw Refusal(
+        message: "the request came from \(client.host), not from \(wanted.address): make the new "
+          + "address the source address for traffic to the control plane hosts")
+    }
+    let host = try await store.change(to: wanted, in: plan, historyIn: folder, loop: loop)
+    logger.info("host changed", ["host": host.name, "address": host.address, "roles": host.roles])
+    guard hasToken, host.roles.contains(.controlPlane) else { return ["host": host.json] }
+    return ["host": host.json, "clusterKey": .string(try Files.read(folder.clusterKey).text)]
   }
 
   /// Returns the requesting host and its token's grant, if the token and the version are accepted.
@@ -142,6 +205,8 @@ struct BootstrapServer: Sendable {
     let records = try await store.records()
     var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
     answer["host"] = host.json
+    answer["clusterSettings"] = try records.settings?.opened(in: folder).limited(to: host.roles)
+      .json
     if host.roles.contains(.controlPlane) {
       answer["clusterKey"] = .string(try Files.read(folder.clusterKey).text)
     }
@@ -195,7 +260,9 @@ struct BootstrapServer: Sendable {
     }
     let signers = try authorities.signers(key: try .ofControlHost(in: folder))
     var plan = own
-    plan.place(Membership(host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32)))
+    var membership = Membership(host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32))
+    membership.take(api: own.membership?.api)
+    plan.place(membership)
     var leaves = JSONObject()
     for leaf in Leaf.all(of: plan, in: folder) where !host.roles.contains(.controlPlane) {
       let profile = leaf.profile(
@@ -213,7 +280,8 @@ struct BootstrapServer: Sendable {
 
   private static func host(of peer: CertificateIdentity?, in roster: HostList) throws -> Host {
     guard let peer else { throw Refusal(message: "this request requires a host certificate") }
-    guard let host = roster[peer.commonName], peer.organizations.contains(Leaf.group(of: host))
+    guard let host = roster[peer.commonName],
+      peer.organizations.contains(Leaf.group(ofUID: host.uid))
     else {
       throw Refusal(
         message: "the host \(peer.commonName) was removed: run 'keelson reset', then join again")

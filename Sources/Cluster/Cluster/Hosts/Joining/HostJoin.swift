@@ -26,17 +26,19 @@ struct HostJoin {
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
     let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
     do {
-      let isRegisteredAgain = try await store.closing {
-        let isAdded = try await registration.ensure(in: store.records(), store)
+      try await store.closing {
+        let records = try await store.records()
+        if try await registration.ensure(in: records, store) {
+          steps.done("cluster", "registered this host again because the store had no record of it")
+        } else if try await registration.updateRecord(in: records, store, isStarting: true) {
+          steps.done("cluster", "updated this host's address and roles in the host list")
+        }
         try await store.requireCurrentMember(of: plan, in: folder)
-        return isAdded
-      }
-      if isRegisteredAgain {
-        steps.done("cluster", "registered this host again because the store had no record of it")
       }
     } catch let rejected as HostRegistration.Rejected {
       throw CommandError(rejected.message)
     } catch is StoreError {
+      if try await registration.isRemoved() { throw Self.removal(of: own) }
       steps.done("cluster", "not responding yet; a majority of the store members must be running")
     }
   }

@@ -16,7 +16,9 @@ struct HostPreflight {
 
   /// Reads `--name`, `--address` and `--roles`. Without `--address` the host has the one from which
   /// it reaches `peer`, or else the outside.
-  static func host(_ values: FlagValues, towards peer: IPv4Address?) throws -> Host {
+  static func host(_ values: FlagValues, towards peer: IPv4Address?, defaultName: String? = nil)
+    throws -> Host
+  {
     var kernel = try NetlinkSocket(.route)
     let given = try values.address("address")
     guard
@@ -26,7 +28,9 @@ struct HostPreflight {
       throw CommandError(
         "cannot detect this host's address: there is no default route", advice: "specify --address")
     }
-    let name = values.isGiven("name") ? values.text("name") : try Machine.hostName().lowercased()
+    let name =
+      values.isGiven("name")
+      ? values.text("name") : try defaultName ?? Machine.hostName().lowercased()
     let host = Host(name: name, address: address, roles: try values.roles())
     if let objection = host.objection {
       throw CommandError(objection, advice: "use a different --name or --address")
@@ -62,10 +66,16 @@ struct HostPreflight {
     return membership
   }
 
-  /// `peer` is a host that is in the cluster already.
-  func run(towards peer: IPv4Address?) throws {
+  /// `peer` is a host that is in the cluster already. `running` is the host's plan before a change.
+  func run(towards peer: IPv4Address?, changing running: ClusterPlan? = nil) throws {
     let membership = try plan.requireMembership()
-    let lacks = try ofNode(peer) + ofControlPlane(membership) + ofPorts()
+    // The host agent of a host without a control plane serves its health on the bootstrap port.
+    let own: [UInt16] =
+      (running.map(Self.ports) ?? []).map(\.port)
+      + (running?.membership == nil ? [] : [Membership.keeperPort])
+    let lacks =
+      try (running?.nodes.isEmpty == false ? routerProblems(peer) : ofNode(peer))
+      + ofControlPlane(membership) + ofPorts(except: own)
     guard lacks.isEmpty else {
       throw CommandError(
         "preflight checks failed for this host (roles: \(plan.roles)):"
@@ -114,6 +124,13 @@ struct HostPreflight {
     if try kernel.link(named: BridgeLayout.name) != nil {
       lacks.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
+    return try lacks + routerProblems(peer)
+  }
+
+  private func routerProblems(_ peer: IPv4Address?) throws -> [String] {
+    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
+    var kernel = try NetlinkSocket(.route)
+    var lacks: [String] = []
     let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled
     if let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append(
@@ -139,13 +156,18 @@ struct HostPreflight {
     return lacks
   }
 
-  private func ofPorts() -> [String] {
+  private static func ports(of plan: ClusterPlan) -> [(process: String, port: UInt16)] {
     var ports = plan.listeners
-    if plan.roles.contains(.controlPlane) {
+    if plan.roles.contains(.controlPlane), plan.membership != nil {
       ports.append((Membership.keeper, Membership.keeperPort))
     }
     if plan.roles.contains(.node) { ports.append(("the node agent", Membership.agentPort)) }
-    return ports.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
+    return ports
+  }
+
+  private func ofPorts(except own: [UInt16]) -> [String] {
+    let added = Self.ports(of: plan).filter { !own.contains($0.port) }
+    return added.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
       "port \($0.port), required by \($0.process), is in use: "
         + "check with 'ss -ltnp sport = :\($0.port)'"
     }

@@ -18,21 +18,14 @@ extension Command {
         let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
-        var plan = try firstPlan(values)
-        try start.preflight()
-        let lock = try start.takeLock()
-        try folder.requireNoCluster()
-        try HostPreflight(plan: plan, folder: folder).run(towards: nil)
-        if let address = plan.membership?.apiAddress, try await isAnswered(at: address, loop: loop)
-        {
-          throw CommandError(
-            "the address \(address) is already in use",
-            advice: "set --api-address to an unused address")
+        let plan: ClusterPlan
+        if values.boolean("convert") {
+          let conversion = try ClusterConversionRunner(start: start)
+          try start.preflight()
+          plan = try await conversion.run(values, holding: try start.takeLock())
+        } else {
+          plan = try await createCluster(values, start)
         }
-        plan.sharesFolder = try !folder.foreignPaths().isEmpty
-        try foundAuthorities(of: plan, in: folder)
-        try Files.replace(folder.clusterFile, with: plan.encoded)
-        plan = try await start.run(holding: lock)
         try await IngressOption(values)?.fulfil(
           in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
         steps.heading("Cluster ready in \(seconds(steps.elapsed)) s. To use kubectl:")
@@ -55,6 +48,10 @@ extension FlagSet {
     flags.declare(
       "api-address", .text,
       help: "virtual IP for the API server: an unused address in the control plane hosts' subnet")
+    flags.declare(
+      "convert", .boolean,
+      help: "convert the running single-host cluster, and keep its objects, CAs, volumes and "
+        + "images; its pods restart")
     ClusterOptions.declareSettings(in: &flags)
     return flags
   }
@@ -66,35 +63,79 @@ extension ClusterDirectory {
     guard let host = plan.membership?.host else {
       throw CommandError(
         "\(path) already contains a single-host cluster",
-        advice: "to delete that cluster and its data, run 'keelson down --purge'")
+        advice: "to let other hosts join that cluster, run 'keelson init --convert'; to delete it "
+          + "and its data, run 'keelson down --purge'")
     }
     throw CommandError(
       "this host is already in a cluster, under the name \(host.name)",
-      advice: "run 'keelson up' to start it, or 'keelson reset' to leave the cluster")
+      advice: "run 'keelson up' to start it, or 'keelson reset' to leave the cluster; to change "
+        + "its address or roles, see 'keelson help host-changes'")
   }
 }
 
+private func createCluster(_ values: FlagValues, _ start: ClusterStart) async throws -> ClusterPlan
+{
+  let folder = start.folder
+  var plan = try firstPlan(values)
+  try start.preflight()
+  let lock = try start.takeLock()
+  try folder.requireNoCluster()
+  try HostPreflight(plan: plan, folder: folder).run(towards: nil)
+  try await plan.requireUnusedAPIAddress(loop: start.loop)
+  plan.sharesFolder = try !folder.foreignPaths().isEmpty
+  try plan.shareAuthorities(in: folder)
+  try Files.replace(folder.clusterFile, with: plan.encoded)
+  return try await start.run(holding: lock)
+}
+
 private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
-  let wishes = try ClusterOptions(values)
   var plan = ClusterPlan(
     token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
   plan.nodeSettings.runtime = .containers
-  try wishes.apply(to: &plan)
-  wishes.network.apply(to: &plan.network)
-  plan.network.isOn = plan.nodeSettings.runtime == .containers
+  _ = try ClusterOptions(values)
   guard try values.roles().isSuperset(of: [.store, .controlPlane]) else {
     throw BadFlag("--roles: the first host must have the roles store and control-plane")
   }
-  let apiAddress = try values.address("api-address")
-  var host = try HostPreflight.host(values, towards: apiAddress)
+  var host = try HostPreflight.host(values, towards: try values.address("api-address"))
   host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
-  var membership = try HostPreflight.membership(of: host, in: plan)
-  membership.apiAddress = apiAddress
-  membership.apiNames = wishes.apiNames ?? []
-  plan.place(membership)
-  try BalancerFlags.checkPool(of: plan)
-  try plan.checkRoutingFamilies()
-  return plan
+  return try plan.asFirstHost(host, values)
+}
+
+extension ClusterPlan {
+  /// Returns this plan with the flags of `init`, for the first host of a multi-host cluster.
+  func asFirstHost(_ host: Host, _ values: FlagValues) throws -> ClusterPlan {
+    let wishes = try ClusterOptions(values)
+    var plan = self
+    try wishes.apply(to: &plan)
+    wishes.network.apply(to: &plan.network)
+    plan.network.isOn = plan.nodeSettings.runtime == .containers
+    var membership = try HostPreflight.membership(of: host, in: plan)
+    membership.apiAddress = try values.address("api-address")
+    membership.apiNames = wishes.apiNames ?? []
+    plan.place(membership)
+    try BalancerFlags.checkPool(of: plan)
+    try plan.checkRoutingFamilies()
+    return plan
+  }
+
+  func requireUnusedAPIAddress(loop: EventLoop) async throws {
+    guard let address = membership?.apiAddress, try await isAnswered(at: address, loop: loop) else {
+      return
+    }
+    throw CommandError(
+      "the address \(address) is already in use", advice: "set --api-address to an unused address")
+  }
+
+  /// Creates the missing CAs, and encrypts the private keys of all with a new cluster key.
+  func shareAuthorities(in folder: ClusterDirectory) throws {
+    _ = try CertificateUpkeep(
+      plan: self, folder: folder, foundsAuthorities: true, scope: .authorities
+    ).run()
+    try Files.update(
+      folder.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n"))
+    try SharedAuthorities(of: self, in: folder, key: try .ofControlHost(in: folder), generation: 1)
+      .keep(in: folder)
+  }
 }
 
 /// A host on the link accepts or refuses a connection at once. Nothing is sent on it.
@@ -108,15 +149,4 @@ private func isAnswered(at address: IPv4Address, loop: EventLoop) async throws -
   } catch let error as Errno {
     return error == .connectionRefused
   }
-}
-
-/// CAs that the user has put into `pki` beforehand are used.
-private func foundAuthorities(of plan: ClusterPlan, in folder: ClusterDirectory) throws {
-  _ = try CertificateUpkeep(
-    plan: plan, folder: folder, foundsAuthorities: true, scope: .authorities
-  ).run()
-  try Files.update(
-    folder.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n"))
-  try SharedAuthorities(of: plan, in: folder, key: try .ofControlHost(in: folder), generation: 1)
-    .keep(in: folder)
 }

@@ -101,6 +101,9 @@ private struct Joining {
       try Files.update(folder.clusterKey, to: Bytes(clusterKey))
     }
     _ = try client.keep(papers, for: key, of: plan)
+    if let settings = ClusterSettings(papers["clusterSettings"]) {
+      try HostSettings(folder: folder).adopt(settings, in: &plan)
+    }
     try Files.replace(folder.clusterFile, with: plan.encoded)
     try Files.removeTree(folder.joinSecret)
     steps.done(

@@ -83,7 +83,8 @@ public struct FleetPlan: Sendable {
     if (host.name, host.address, host.roles) == (wanted.name, wanted.address, wanted.roles) {
       return nil
     }
+    let change = "; change it with keelson up --address or --roles, then apply again"
     return "the host already joined as \(host.name) at \(host.address) with the roles "
-      + "\(host.roles)" + advice
+      + "\(host.roles)" + (host.name == wanted.name ? change : advice)
   }
 }

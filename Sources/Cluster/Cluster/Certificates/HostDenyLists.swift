@@ -1,0 +1,82 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// The files that make this host's servers reject the certificates of removed hosts. They derive
+/// from the host history, which a restore of the store does not change.
+struct HostDenyLists {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+
+  /// Also writes empty lists, because a server rechecks a connection only if its list exists.
+  func write() throws {
+    try folder.withFilesLocked {
+      let history = try HostHistory(in: folder, adding: ClusterRecords())
+      var empty = DenyList()
+      empty.hostNames = history.removed.sorted().map(Leaf.hostName(ofUID:))
+      var lists: [TrustDomain: DenyList] = [:]
+      for revocation in history.revocations.values.sorted(by: { $0.time < $1.time }) {
+        let backdating = CertificateProfile.backdating.milliseconds
+        let limit = WallTime(milliseconds: revocation.time.milliseconds - backdating)
+        for leaf in revokedLeaves(revocation) {
+          lists[leaf.door, default: empty].commonNames[leaf.user] = limit
+        }
+      }
+      for domain in plan.doors {
+        let path = DenyList.path(forTrustedFile: plan.trusted(domain, in: folder))
+        try Files.update(path, to: (lists[domain] ?? empty).encoded, mode: 0o644)
+      }
+    }
+  }
+
+  private func revokedLeaves(_ revocation: HostRevocation) -> [Leaf] {
+    let own = leaves(ofHost: revocation.name, roles: revocation.roles)
+    if revocation.includesSharedNames { return own }
+    // A CN is shared if a host with another name has it too.
+    let shared = Set(leaves(ofHost: "_", roles: revocation.roles).map(\.user))
+    return own.filter { !shared.contains($0.user) }
+  }
+
+  private func leaves(ofHost name: String, roles: HostRoles) -> [Leaf] {
+    var other = plan
+    other.place(
+      Membership(
+        host: Host(name: name, address: .loopback, roles: roles),
+        hostNetwork: IPv4Range(.loopback, prefixLength: 32)))
+    return Leaf.all(of: other, in: folder, withAddOns: false).filter(\.isRevocable)
+  }
+}
+
+extension HostStore {
+  /// Returns a description of the access that a removed host has lost, and of what it keeps.
+  func revocationNotice(for host: Host, in folder: ClusterDirectory) async throws -> String {
+    let records = try await records()
+    let hosts = try records.allHosts(historyIn: folder)
+    let outdated = hosts.hosts.filter { records.reports[$0.uid] == nil }.map(\.name)
+    var lines = ["Its certificates are revoked, and its open connections are closed."]
+    if !outdated.isEmpty {
+      lines = [
+        "Warning: these hosts accept its certificates until you upgrade them: "
+          + outdated.joined(separator: ", ") + ". All other hosts reject them."
+      ]
+    }
+    let servers = hosts.serversWithoutHostCertificates(records.reports).map(\.name)
+    if host.roles.isServer, !servers.isEmpty {
+      lines.append(
+        "Warning: if \(host.name) ran an earlier release, its store and control plane certificates "
+          + "stay valid until you upgrade " + servers.joined(separator: ", ") + ".")
+    }
+    if host.roles.contains(.controlPlane) {
+      lines += [
+        "The administrator's kubeconfig from \(host.name) is not revoked, because users may have "
+          + "copies of it.",
+        "\(host.name) has the CA private keys, so an attacker who controls it can issue new "
+          + "certificates. Only a CA rotation protects against that, and only if the host is "
+          + "disconnected from the network first. See 'keelson help host-changes'.",
+      ]
+    }
+    return lines.joined(separator: "\n")
+  }
+}

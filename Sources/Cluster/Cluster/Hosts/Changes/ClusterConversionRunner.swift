@@ -1,0 +1,148 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Daemons
+import EtcdAPI
+import EventLoop
+import Linux
+import NodeAgentCore
+import StoreClient
+import StoreServer
+
+/// Performs the steps of a `ClusterConversion` for `keelson init --convert`.
+struct ClusterConversionRunner {
+  private let start: ClusterStart
+  private let old: ClusterPlan
+  private var folder: ClusterDirectory { start.folder }
+
+  private static let fixedFlags = ["pki", "static-pods", "runtime", "cluster-cidr", "dual-stack"]
+
+  init(start: ClusterStart) throws {
+    self.start = start
+    old = try ClusterPlan.existing(in: start.folder)
+    if old.membership != nil { try start.folder.requireNoCluster() }
+  }
+
+  /// Returns the plan of the running multi-host cluster.
+  func run(_ values: FlagValues, holding lock: consuming FileDescriptor) async throws -> ClusterPlan
+  {
+    var host = try HostPreflight.host(
+      values, towards: try values.address("api-address"), defaultName: old.nodes.first)
+    host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
+    let steps: [ClusterConversion.Step]
+    do {
+      steps = try ClusterConversion.steps(try await observe(host, values))
+    } catch let failure as ClusterConversion.Failure {
+      throw CommandError("cannot convert the cluster: \(failure.message)", advice: failure.advice)
+    }
+    let plan = try old.asFirstHost(host, values)
+    if let problem = plan.routingProblems.first { throw problem }
+    try HostPreflight(plan: plan, folder: folder).run(towards: nil, changing: old)
+    try await plan.requireUnusedAPIAddress(loop: start.loop)
+    let stop = ClusterStop(plan: old, folder: folder, steps: start.steps)
+    for step in steps {
+      switch step {
+      case .stopAllButStore: try stop.stopAllButStore()
+      case .copyStore: try await copyStore(to: plan, stop)
+      case .shareAuthorities: try plan.shareAuthorities(in: folder)
+      case .savePlan: try save(plan)
+      case .start: _ = try await start.run(holding: try lock.duplicate())
+      case .deleteNodes(let names): try await deleteNodes(names, in: plan)
+      case .deleteOldMembers:
+        for member in old.members { try Files.removeTree(folder.data(of: member.name)) }
+      }
+    }
+    HostChangeRunner(start: start).reportAddOns(of: plan)
+    return try ClusterPlan.existing(in: folder)
+  }
+
+  private func observe(_ host: Host, _ values: FlagValues) async throws
+    -> ClusterConversion.Observed
+  {
+    var observed = ClusterConversion.Observed(host: host, nodes: old.nodes)
+    observed.fixedFlags = Self.fixedFlags.filter(values.isGiven)
+    observed.isRunning = try ClusterProcesses(folder: folder).isSupervised()
+    guard observed.isRunning else { return observed }
+    let store = try store(of: old)
+    try await store.closing {
+      for node in old.nodes.dropFirst() {
+        observed.pods[node] = try await store.pods(onNode: node)
+        observed.claims[node] = try await store.claims(onNode: node)
+      }
+    }
+    return observed
+  }
+
+  private func store(of plan: ClusterPlan, _ endpoints: [String]? = nil) throws -> HostStore {
+    HostStore(try StoreAccess(plan: plan, folder: folder, loop: start.loop).client(endpoints))
+  }
+
+  private func copyStore(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
+    let keyFile = folder.key("store-encryption")
+    let isEncrypted = Files.exists(keyFile)
+    let store = try store(of: old, [old.endpoints[0]])
+    let snapshot = try await store.closing {
+      try await currentSnapshot(of: store, inMemory: isEncrypted)
+    }
+    try stop.stopStore()
+    let member = plan.members[0]
+    let url = member.peerURL(at: try plan.requireMembership().host.address)
+    let flags =
+      [
+        "--data-dir", folder.data(of: member.name), "--name", member.name,
+        "--initial-advertise-peer-urls", url, "--initial-cluster", "\(member.name)=\(url)",
+        "--initial-cluster-token", plan.token,
+      ] + (isEncrypted ? ["--encryption-key-file", keyFile] : [])
+    // An interrupted conversion may have left an older copy.
+    try Files.removeTree(folder.data(of: member.name))
+    let outcome = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
+    start.steps.done("member \(member.name)", "\(outcome.keys) keys copied")
+  }
+
+  /// Returns a snapshot after which nothing was written. Leases may still expire at first.
+  private func currentSnapshot(of store: HostStore, inMemory: Bool) async throws -> BackupFile {
+    for _ in 0..<20 {
+      let revision = try await store.records().revision
+      let snapshot = try await snapshot(of: store.client, inMemory: inMemory)
+      if try await store.records().revision == revision { return snapshot }
+    }
+    throw CommandError(
+      "cannot convert the cluster: a client keeps writing to the store",
+      advice: "stop that client, run 'keelson up', then run this command again")
+  }
+
+  /// The snapshot of an encrypted store must not reach the disk.
+  private func snapshot(of client: StoreClient, inMemory: Bool) async throws -> BackupFile {
+    let (stream, path) = (client.backup(), folder.run + "/conversion.db")
+    var contents = ByteBuffer()
+    let file = try Files.open(path, [.read, .write, .create, .truncate], mode: 0o600)
+    try Files.remove(path)
+    while let piece = try await stream.next() {
+      if inMemory { contents.write(piece) } else { try file.write(piece) }
+    }
+    let source =
+      inMemory ? try Files.seal(contents.take(), named: "snapshot") : try file.duplicate()
+    let snapshot = try BackupFile(source.procPath)
+    try source.close()
+    return snapshot
+  }
+
+  private func save(_ plan: ClusterPlan) throws {
+    for row in try ClusterCommands(old, folder: folder).table.rows where row.isPod {
+      try Files.removeTree("\(folder.node(old.nodes[0]))/manifests/\(row.name).yaml")
+    }
+    try Files.replace(folder.clusterFile, with: plan.encoded)
+  }
+
+  /// Their directories stay, because they may hold released volumes.
+  private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
+    let store = try store(of: plan)
+    try await store.closing {
+      for name in names {
+        _ = try await store.client.txn(TxnRequest(success: HostStore.deletions(ofNode: name)))
+        start.steps.done("node \(name)", "removed")
+      }
+    }
+  }
+}

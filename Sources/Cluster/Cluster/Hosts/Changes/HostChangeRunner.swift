@@ -1,0 +1,222 @@
+import AddOnBundles
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import Linux
+import Netlink
+import NodeNetwork
+import StoreClient
+
+/// Performs the steps of a `HostChange` at the beginning of `keelson up`. The rest of the start
+/// then issues the certificates, adds the store member and starts the components.
+struct HostChangeRunner {
+  let start: ClusterStart
+
+  private var folder: ClusterDirectory { start.folder }
+  private var loop: EventLoop { start.loop }
+
+  func run() async throws {
+    var request = HostChange.Request(address: start.change.address, roles: start.change.roles)
+    guard let plan = try ClusterPlan.read(folder), let membership = plan.membership else {
+      guard request != HostChange.Request() else { return }
+      throw CommandError(
+        "--address and --roles require a host of a multi-host cluster",
+        advice: "see 'keelson help host-changes'")
+    }
+    request.hasToken = start.change.token != nil
+    request.forcesNewCluster = start.forcesNewCluster
+    do {
+      let steps = try HostChange.steps(for: request, try observe(plan, membership))
+      try await perform(steps, on: plan)
+    } catch let error as HostChangeError {
+      throw CommandError(error)
+    }
+  }
+
+  private func observe(_ plan: ClusterPlan, _ membership: Membership) throws -> HostChange.Observed
+  {
+    var kernel = try NetlinkSocket(.route)
+    let likely =
+      membership.servers.hosts.lazy.filter { $0.name != membership.host.name }.first
+      .flatMap { kernel.route(to: .v4($0.address))?.source?.ipv4 } ?? kernel.outwardAddress()
+    let all = try kernel.addresses(.v4).compactMap(\.address.ipv4).filter {
+      !$0.isLoopback && $0.bits >> 16 != 0xA9FE || $0 == membership.host.address
+    }
+    var observed = HostChange.Observed(
+      host: membership.host,
+      hosts: try HostHistory(in: folder, adding: ClusterRecords())
+        .includingMissing(membership.servers),
+      addresses: all.filter { $0 == likely } + all.filter { $0 != likely })
+    observed.reserved = plan.reservedAddresses
+    observed.addOns = AddOnHost.enabled(plan, in: folder).map(\.host.addOn.name)
+    for role in [HostRoles.store, .controlPlane]
+    where Files.exists(Self.lastFile(of: role, membership.host, in: folder)) {
+      observed.rolesWithFiles.insert(role)
+    }
+    return observed
+  }
+
+  private func perform(_ steps: [HostChange.Step], on plan: ClusterPlan) async throws {
+    var record: Host?
+    for case .save(let host) in steps { try preflight(try changed(plan, to: host), from: plan) }
+    for step in steps {
+      switch step {
+      case .requestUpdate(let host): record = try await requestUpdate(to: host, plan)
+      case .update(let host): record = try await update(to: host, plan)
+      case .stopComponents(let host):
+        try await stopComponents(of: plan, for: try changed(plan, to: host))
+      case .stopNode: try ClusterStop(plan: plan, folder: folder, steps: start.steps).stopNode()
+      case .save(var host):
+        host.generation = max(host.generation, record?.generation ?? 0)
+        try Files.replace(folder.clusterFile, with: try changed(plan, to: host).encoded)
+        try report(host, after: plan, isRegistered: record != nil)
+      case .deleteFiles(let roles): try deleteFiles(of: roles)
+      }
+    }
+  }
+
+  private func changed(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
+    var membership = try HostPreflight.membership(of: host, in: plan)
+    membership.take(api: plan.membership?.api)
+    membership.servers = plan.membership?.servers ?? HostList()
+    var changed = plan
+    changed.place(membership)
+    return changed
+  }
+
+  private func preflight(_ new: ClusterPlan, from old: ClusterPlan) throws {
+    let peer = new.others(with: .controlPlane).first?.address
+    try HostPreflight(plan: new, folder: folder).run(towards: peer, changing: old)
+  }
+
+  private func report(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
+    start.steps.done("host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
+    if !isRegistered {
+      start.steps.done("", "on every other host, run: keelson up --server \(host.address)")
+    }
+    if host.address != old.membership?.host.address { reportAddOns(of: old) }
+    let members = old.others(with: .store).count + (host.roles.contains(.store) ? 1 : 0)
+    if host.roles.contains(.store) != old.roles.contains(.store), members.isMultiple(of: 2) {
+      complain(
+        "Warning: the store now has \(members) members, which tolerate no more failures than "
+          + "\(members - 1) would")
+    }
+  }
+
+  /// The objects of an add-on may contain the host's address.
+  func reportAddOns(of plan: ClusterPlan) {
+    for (host, _) in AddOnHost.enabled(plan, in: folder) {
+      complain(
+        "Warning: to update the add-on \(host.addOn.name) with this host's address, run "
+          + "'keelson addon enable \(host.addOn.name)'")
+    }
+  }
+
+  // MARK: - The cluster's record
+
+  private func requestUpdate(to host: Host, _ plan: ClusterPlan) async throws -> Host {
+    let response: JSONValue
+    do {
+      response = try await BootstrapClient(folder: folder, loop: loop)
+        .change(to: host, token: start.change.token, plan)
+    } catch let error as CommandError {
+      guard error.message.contains(bytes: "cannot connect"), start.change.roles == nil else {
+        throw error
+      }
+      throw CommandError(
+        error.message,
+        advice: "if the control plane hosts have a firewall, run 'keelson token create' on one of "
+          + "them to open port \(Membership.keeperPort) to new addresses, then try again")
+    }
+    guard let record = Host(response["host"]) else {
+      throw CommandError("cannot change this host: the control plane host sent an invalid response")
+    }
+    if let key = response["clusterKey"]?.string {
+      try Files.update(folder.clusterKey, to: Bytes(key))
+    }
+    return record
+  }
+
+  private func update(to host: Host, _ plan: ClusterPlan) async throws -> Host {
+    // This host's own member exits when it is removed.
+    let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
+    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+    return try await store.closing {
+      try await store.change(to: host, in: plan, historyIn: folder, loop: loop)
+    }
+  }
+
+  /// Deletes or labels the Node of a server whose roles have changed. Its components are running.
+  func updateNode(of plan: ClusterPlan) async throws {
+    guard let host = plan.membership?.host, host.generation > 0, host.roles.isServer else { return }
+    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    try await store.closing {
+      if !host.roles.contains(.node) {
+        _ = try await store.client.txn(TxnRequest(success: HostStore.deletions(ofNode: host.name)))
+      } else if host.roles.contains(.controlPlane), start.change.roles != nil {
+        try await ControlPlaneLabel(loop: loop)
+          .add(toNode: host.name, ObjectAccess(client: store.client))
+      }
+    }
+  }
+
+  // MARK: - This host
+
+  /// The supervisor keeps running, because systemd would stop all pods if it exited.
+  private func stopComponents(of old: ClusterPlan, for new: ClusterPlan) async throws {
+    let (files, processes) = (ClusterFiles(folder: folder), try ClusterProcesses(folder: folder))
+    let lock = try await ProcessReplacement(plan: old, folder: folder, loop: loop).takeLock()
+    let present = try ClusterCommands(old, folder: folder).table
+    var kept = try ClusterCommands(new, folder: folder).table
+    // The host agent reads the address and the roles only when it starts.
+    kept.rows = try kept.rows.filter { row in
+      try row.isPod && present[row.name] != nil
+        || row.name != Membership.keeper
+          && RunningCommand(processes.process(row.name))?.hasFlags(of: row) == true
+    }
+    try folder.withFilesLocked { try files.write(kept, of: new) }
+    // The supervisor forgets the missing rows when it restarts.
+    if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
+    let stopped = present.rows.filter { kept[$0.name] == nil }
+    for row in stopped where row.isPod {
+      try Files.removeTree("\(folder.node(old.nodes[0]))/manifests/\(row.name).yaml")
+    }
+    while case let running = try stopped.filter({ !$0.isPod })
+      .compactMap({ try processes.process($0.name) }), !running.isEmpty
+    {
+      _ = try processes.end(running, grace: .seconds(15))
+    }
+    try old.membership.flatMap(HeldAddress.init)?.release()
+    try PodRoutes(old)?.remove()
+    try lock.unlock()
+  }
+
+  private func deleteFiles(of roles: HostRoles) throws {
+    let plan = try ClusterPlan.existing(in: folder)
+    var membership = try plan.requireMembership()
+    let host = membership.host
+    membership.host.roles.formUnion(roles)
+    var former = plan
+    former.place(membership)
+    let needed = Set(Leaf.all(of: plan, in: folder).map(\.name))
+    var paths = Leaf.all(of: former, in: folder).map(\.name).filter { !needed.contains($0) }
+      .flatMap { [folder.key($0), folder.certificate($0)] }
+    if roles.contains(.controlPlane) {
+      paths += SharedAuthorities.keyNames.map(folder.key)
+      paths += [folder.kubeconfig, Self.lastFile(of: .controlPlane, host, in: folder)]
+    }
+    if roles.contains(.store) { paths.append(Self.lastFile(of: .store, host, in: folder)) }
+    try folder.withFilesLocked { for path in paths { try Files.removeTree(path) } }
+    start.steps.done("files", "deleted the keys and data of the roles \(roles)")
+  }
+
+  /// Returns the file of a role that is deleted last, so that the next start finishes the deletion.
+  private static func lastFile(of role: HostRoles, _ host: Host, in folder: ClusterDirectory)
+    -> String
+  {
+    role == .store ? folder.data(of: ClusterPlan.Member(of: host).name) : folder.clusterKey
+  }
+}

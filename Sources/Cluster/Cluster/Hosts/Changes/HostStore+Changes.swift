@@ -1,0 +1,93 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import NodeAgentCore
+import Objects
+import StoreClient
+
+extension HostStore {
+  /// Gives a host's store member and record the address and roles of `wanted`, and returns the
+  /// record. The caller has authorized the change. It can be repeated after an interruption.
+  func change(
+    to wanted: Host, in plan: ClusterPlan, historyIn folder: ClusterDirectory, loop: EventLoop
+  ) async throws -> Host {
+    func decide(_ records: ClusterRecords) throws -> Host {
+      try records.allHosts(historyIn: folder)
+        .record(changedTo: wanted, reserved: plan.reservedAddresses)
+    }
+    let records = try await records()
+    _ = try decide(records)
+    guard let current = records.roster[wanted.name] else {
+      throw HostChangeError.notRegistered(wanted.name)
+    }
+    let dropped = current.roles.subtracting(wanted.roles)
+    // A newer generation means that the host has made the change before a restore.
+    if dropped.contains(.node), wanted.generation <= current.generation {
+      try await checkUnused(node: wanted.name)
+    }
+    if current.roles.contains(.store) { try await changeMember(of: current, to: wanted) }
+    if dropped.contains(.controlPlane) {
+      try await ControlPlaneLabel(loop: loop)
+        .remove(fromNode: wanted.name, ObjectAccess(client: client))
+    }
+    return try await update(decide)
+  }
+
+  /// The store itself refuses a change that would lose quorum.
+  private func changeMember(of current: Host, to wanted: Host) async throws {
+    guard let member = try await member(of: current) else { return }
+    let url = ClusterPlan.Member(of: wanted).peerURL(at: wanted.address)
+    do throws(StoreError) {
+      if !wanted.roles.contains(.store) {
+        _ = try await client.memberRemove(id: member.id)
+      } else if member.peerURLs != [url] {
+        _ = try await client.memberUpdate(id: member.id, peerURLs: [url])
+      }
+    } catch {
+      throw CommandError(
+        "cannot change the store member of \(current.name): \(error)",
+        advice: "start or remove the failed store hosts, then run the command again")
+    }
+  }
+
+  private func checkUnused(node: String) async throws {
+    let claims = try await claims(onNode: node)
+    guard claims.isEmpty else { throw HostChangeError.volumesInUse(claims) }
+    let pods = try await pods(onNode: node)
+    guard pods.isEmpty else { throw HostChangeError.podsRunning(node: node, pods) }
+  }
+
+  /// Lists the PVCs whose volumes have a node affinity that names the node.
+  func claims(onNode node: String) async throws -> [String] {
+    try await ObjectAccess(client: client).list(.persistentVolume, in: nil).objects.compactMap {
+      let volume = $0.json
+      guard let claim = volume["spec"]?["claimRef"], volume["status"]?["phase"] == "Bound",
+        volume["spec"]?["nodeAffinity"]?.text().contains(bytes: "\"\(node)\"") == true
+      else { return nil }
+      return "\(claim["namespace"]?.string ?? "")/\(claim["name"]?.string ?? "")"
+    }
+  }
+
+  /// Lists the pods that `kubectl drain --ignore-daemonsets` would evict.
+  func pods(onNode node: String) async throws -> [String] {
+    try await ObjectAccess(client: client).list(.pod, in: nil).objects.filter {
+      $0.pod?.node == node && $0.pod?.hasEnded == false && $0.meta.controller?.kind != "DaemonSet"
+        && $0.meta.annotations["kubernetes.io/config.mirror"] == nil
+    }.map { "\($0.meta.namespace)/\($0.meta.name)" }
+  }
+}
+
+extension ClusterPlan {
+  var reservedAddresses: ReservedAddresses {
+    let names = (membership?.apiNames ?? []).map { IPv4Address($0) }
+    let own = membership?.host.address
+    // A user may have listed a control plane host's own address in --tls-san.
+    let api = (names + [membership?.apiAddress]).compactMap(\.self).filter { $0 != own }
+    return ReservedAddresses(
+      api.map { IPv4Range($0, prefixLength: 32) }
+        + [nodeSettings.clusterRange, NetworkSettings().serviceRange])
+  }
+}

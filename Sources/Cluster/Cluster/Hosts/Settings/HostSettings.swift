@@ -1,0 +1,121 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import JSON
+import Linux
+import NodeNetworkCore
+
+/// The keys of the cluster settings.
+enum SettingKey {
+  /// These are followed by the name of a flag. The value has one line for each use of the flag.
+  static let (agentFlag, apiServerFlag) = ("agent-flag.", "apiserver-flag.")
+  static let (quota, proxyMode) = ("quota-backend-bytes", "proxy-mode")
+  static let (registries, scheduler) = ("registries.yaml", "scheduler.yaml")
+  /// The files in the cluster directory, with the role that needs each.
+  static let files: [String: HostRoles] = [registries: .node, scheduler: .controlPlane]
+
+  /// Groups flags of the form `--NAME=VALUE` by name.
+  static func values(ofFlags flags: [String], prefix: String) -> [String: String] {
+    Dictionary(grouping: flags) { key(ofFlag: $0, prefix: prefix) }
+      .mapValues { $0.joined(separator: "\n") }
+  }
+
+  static func key(ofFlag flag: String, prefix: String) -> String {
+    prefix + (flag.split(atFirst: "=")?.before ?? flag[...]).dropFirst(2)
+  }
+
+  static func value(ofFile contents: Bytes) -> String { Hex.encode(Digest.hash(contents, .sha256)) }
+}
+
+extension ClusterSettings {
+  /// Returns the settings without the files that a host with these roles does not need.
+  func limited(to roles: HostRoles) -> ClusterSettings {
+    excluding(SettingKey.files.filter { !roles.contains($0.value) }.map(\.key))
+  }
+}
+
+extension ClusterPlan {
+  /// The values of the settings that are not files.
+  fileprivate var settingValues: [String: String] {
+    var values = SettingKey.values(ofFlags: nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
+      .merging(SettingKey.values(ofFlags: apiServerFlags, prefix: SettingKey.apiServerFlag)) { $1 }
+    values[SettingKey.quota] = storeQuotaBytes > 0 ? "\(storeQuotaBytes)" : nil
+    values[SettingKey.proxyMode] = network.proxyMode?.rawValue
+    return values
+  }
+
+  /// Changes the settings that are not files.
+  mutating func setValues(_ values: [String: String]) {
+    for (key, value) in values.sorted(by: <) {
+      func replace(_ flags: inout [String], prefix: String) {
+        guard key.hasPrefix(bytes: prefix) else { return }
+        flags.removeAll { SettingKey.key(ofFlag: $0, prefix: prefix) == key }
+        flags += value.split(byte: "\n").map(String.init)
+      }
+      replace(&nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
+      replace(&apiServerFlags, prefix: SettingKey.apiServerFlag)
+      if key == SettingKey.quota { storeQuotaBytes = Int64(value) ?? 0 }
+      if key == SettingKey.proxyMode { network.proxyMode = ProxyMode(rawValue: value) }
+    }
+  }
+
+  /// Throws if a component on this host would reject its flags.
+  func checkSettings() throws {
+    if roles.contains(.node) { _ = try ClusterOptions.agentFlags(nodeSettings.agentFlags) }
+    if roles.contains(.controlPlane) { _ = try APIServerOptions.validated(apiServerFlags) }
+  }
+}
+
+/// This host's values of the cluster settings, in its plan and its files.
+struct HostSettings {
+  let folder: ClusterDirectory
+
+  private var appliedFile: String { folder.pki + "/applied-settings.json" }
+
+  func values(in plan: ClusterPlan) throws -> [String: String] {
+    try plan.settingValues.merging(files().mapValues(SettingKey.value(ofFile:))) { $1 }
+  }
+
+  /// Returns the contents of the files that exist.
+  func files() throws -> [String: Bytes] {
+    try SettingKey.files.keys.reduce(into: [:]) { files, name in
+      let path = "\(folder.path)/\(name)"
+      if Files.exists(path) { files[name] = try Files.read(path) }
+    }
+  }
+
+  func applied() throws -> AppliedSettings {
+    let stored = Files.exists(appliedFile) ? try Files.read(appliedFile) : Bytes()
+    return AppliedSettings(try? JSONValue(parsing: stored)) ?? AppliedSettings()
+  }
+
+  func record(_ applied: AppliedSettings) throws {
+    try Files.update(appliedFile, to: Bytes(applied.json.text(.indented) + "\n"))
+  }
+
+  /// Writes the files among `keys`, and deletes those that have no contents.
+  func writeFiles(_ keys: some Sequence<String>, contents: [String: Bytes]) throws {
+    for name in keys where SettingKey.files[name] != nil {
+      let path = "\(folder.path)/\(name)"
+      if let bytes = contents[name] {
+        try Files.update(path, to: bytes)
+      } else {
+        try Files.removeTree(path)
+      }
+    }
+  }
+
+  /// Applies the settings on a joining host, before any component runs. The caller saves the plan.
+  func adopt(_ settings: ClusterSettings, in plan: inout ClusterPlan) throws {
+    for step in AppliedSettings().steps(to: settings, local: try values(in: plan)) {
+      switch step {
+      case .record(let applied): try record(applied)
+      case .write(let changes):
+        plan.setValues(changes)
+        try writeFiles(changes.keys, contents: settings.files.compactMapValues(Base64.decode))
+      case .restartComponents: break
+      }
+    }
+  }
+}

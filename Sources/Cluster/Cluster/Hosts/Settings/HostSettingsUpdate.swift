@@ -1,0 +1,168 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import JSON
+import Linux
+
+/// The host agent's job that applies the cluster settings, and keeps its report up to date.
+struct HostSettingsUpdate {
+  private let plan: ClusterPlan
+  private let host: Host
+  private let folder: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+
+  private var local: HostSettings { HostSettings(folder: folder) }
+
+  init(folder: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
+    plan = try ClusterPlan.existing(in: folder)
+    host = try plan.requireMembership().host
+    (self.folder, self.loop, self.logger) = (folder, loop, logger)
+  }
+
+  /// Returns the state that an attempt to apply the settings has ended in, if one was made.
+  func run(_ records: ClusterRecords) async throws -> HostAgentReport.State? {
+    guard records.roster[host.name]?.uid == host.uid else { return nil }
+    let (rollout, stored) = (records.settingsRollout, records.reports[host.uid])
+    var report = stored ?? HostAgentReport(version: "")
+    report.version = ProductVersion.text
+    report.hasHostCertificates = try hasHostCertificates()
+    var attempt: HostAgentReport.State?
+    if records.settings != nil {
+      let (applied, values) = (try local.applied(), try local.values(in: plan))
+      // Other roles may need a file that this host has not received.
+      if applied.isCurrent(rollout.id + "/\(host.roles)", local: values) {
+        (report.settingsID, report.state, report.reason) = (rollout.id, .applied, "")
+        report.overrides =
+          applied.settings.compare(with: values, inherited: applied.inherited).overrides
+      } else if rollout.mayStart(host) {
+        attempt = try await apply(updating: &report)
+      }
+    }
+    if report != stored || attempt != nil || rollout.state(of: host) == .applying {
+      try await save(report)
+    }
+    return attempt
+  }
+
+  private func hasHostCertificates() throws -> Bool {
+    try Leaf.all(of: plan, in: folder, withAddOns: false).filter(\.isRevocable).allSatisfy {
+      try PKIDirectory(cluster: folder).certificates($0.name).first?
+        .covers(hostName: Leaf.hostName(ofUID: host.uid)) == true
+    }
+  }
+
+  /// Returns nil if it is not this host's turn.
+  private func apply(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
+  {
+    let upLock = try ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: Steps())
+      .takeLock()
+    guard try ClusterPlan.existing(in: folder) == plan, var settings = try await lockSettings()
+    else { return nil }
+    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let (applied, values) = (try local.applied(), try local.values(in: plan))
+    let (changes, overrides) = settings.compare(with: values, inherited: applied.inherited)
+    (report.settingsID, report.overrides, report.reason) = (settings.id, overrides, "")
+    settings.id += "/\(host.roles)"
+    do {
+      report.state = .waiting
+      if changes[SettingKey.quota] != nil, !plan.members.isEmpty {
+        try await Upgrade(plan: plan, folder: folder, loop: loop).checkMembers()
+      }
+      report.state = .failed
+      try await perform(applied.steps(to: settings, local: values), settings)
+      report.state = .applied
+      logger.info("applied the cluster settings", ["changed": changes.keys.sorted().commaSeparated])
+    } catch {
+      report.reason =
+        (error as? CommandError)?.message ?? (error as? BadFlag)?.message ?? "\(error)"
+      logger.warn("failed to apply the cluster settings", ["error": report.reason])
+    }
+    try lock.unlock()
+    try upLock.unlock()
+    return report.state
+  }
+
+  /// Returns to the previous settings if a step fails.
+  private func perform(_ steps: [AppliedSettings.Step], _ settings: ClusterSettings) async throws {
+    let previousFiles = try local.files()
+    var (changed, keys): (ClusterPlan, [String]) = (plan, [])
+    do {
+      for step in steps {
+        switch step {
+        case .record(let applied): try local.record(applied)
+        case .write(let changes):
+          changed.setValues(changes)
+          try changed.checkSettings()
+          keys = Array(changes.keys)
+          try local.writeFiles(keys, contents: settings.files.compactMapValues(Base64.decode))
+          try Files.update(folder.clusterFile, to: changed.encoded)
+        case .restartComponents: try await restartComponents(of: changed)
+        }
+      }
+    } catch {
+      guard !keys.isEmpty else { throw error }
+      try local.writeFiles(keys, contents: previousFiles)
+      try Files.update(folder.clusterFile, to: plan.encoded)
+      do {
+        try await restartComponents(of: plan)
+      } catch {
+        logger.error("failed to return to the previous settings", ["error": "\(error)"])
+      }
+      throw error
+    }
+  }
+
+  private func restartComponents(of plan: ClusterPlan) async throws {
+    let files = ClusterFiles(folder: folder)
+    let table = try files.write(program: try files.table().program)
+    let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+    for row in table.rows where row.name != Membership.keeper && !row.isAddOn {
+      let running = try RunningCommand(try ClusterProcesses(folder: folder).process(row.name))
+      if let running, try !running.hasFlags(of: row) || readsChangedFile(row) {
+        _ = try await replacement.replace(running.process, by: row)
+      } else {
+        // After an interruption, the component may be failing with the new settings.
+        try await ClusterReadiness(plan: plan, folder: folder, loop: loop).awaitProcess(row.name)
+      }
+    }
+  }
+
+  /// A scheduler reads its configuration only when it starts.
+  private func readsChangedFile(_ row: ProcessTable.Row) throws -> Bool {
+    guard row.arguments.contains(folder.schedulerFile) else { return false }
+    return try Files.status(folder.schedulerFile).modifiedNanoseconds
+      >= Files.status(folder.identity(of: row.name)).modifiedNanoseconds
+  }
+
+  // MARK: - The store
+
+  private func lockSettings() async throws -> ClusterSettings? {
+    guard plan.roles.contains(.controlPlane) else {
+      return ClusterSettings(
+        try await BootstrapClient(folder: folder, loop: loop).ask(.lockSettings, [:], plan)[
+          "settings"])
+    }
+    let store = try store()
+    return try await store.closing { try await store.lockSettings(for: host, keyIn: folder) }
+  }
+
+  private func save(_ report: HostAgentReport) async throws {
+    guard plan.roles.isServer else {
+      _ = try await BootstrapClient(folder: folder, loop: loop).ask(.report, report.json, plan)
+      return
+    }
+    let store = try store()
+    try await store.closing { try await store.save(report, of: host) }
+  }
+
+  private func store() throws -> HostStore {
+    HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+  }
+}
+
+extension [String] {
+  var commaSeparated: String { joined(separator: ", ") }
+}

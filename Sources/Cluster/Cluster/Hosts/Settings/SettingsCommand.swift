@@ -1,0 +1,238 @@
+import Base
+import ClusterCore
+public import CommandKit
+import Daemons
+import EventLoop
+import ImageStoreCore
+import Linux
+import NodeNetworkCore
+import Reconcilers
+
+extension Command {
+  public static let settings = Command(
+    CommandTable(
+      program: "keelson settings", summary: "Show or change the settings of all hosts.",
+      rows: [settingsShow, settingsSet, settingsUnset, settingsRetry], defaultVerb: "show"),
+    name: "settings")
+
+  private static let settingsShow = Command(
+    "show", summary: "Show the settings, and which hosts have applied them."
+  ) {
+    .ofCluster("keelson settings show")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, folder, loop in
+      let session = try SettingsSession(plan: plan, folder: folder, loop: loop)
+      return try session.show(try await session.store.records())
+    }
+  }
+
+  private static let settingsSet = Command(
+    "set", summary: "Change settings, and wait until the hosts have applied them."
+  ) {
+    var flags = FlagSet.ofSettings("set")
+    flags.declare(
+      "agent-flag", .repeated, help: "flag for every node agent, as NAME=VALUE; can be repeated")
+    flags.declare(
+      "apiserver-flag", .repeated, help: "flag for every API server, as NAME=VALUE; can be repeated"
+    )
+    flags.declare("quota-backend-bytes", .integer, help: "storage quota of the store in bytes")
+    flags.declare("proxy-mode", .text, help: "Service proxy mode: ipvs, nftables or auto")
+    flags.declare("registries", .text, help: "file to use as registries.yaml on every node")
+    flags.declare(
+      "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      let (changes, files) = try requestedSettings(values)
+      guard !changes.isEmpty else {
+        throw BadFlag("expected at least one setting; see 'keelson settings set --help'")
+      }
+      return try await SettingsSession(plan: plan, folder: folder, loop: loop)
+        .update(changes, files: files, waits: !values.boolean("no-wait"))
+    }
+  }
+
+  private static let settingsUnset = Command(
+    "unset", summary: "Return settings to their defaults on all hosts."
+  ) {
+    .ofSettings("unset", operands: "SETTING...")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      guard !values.operands.isEmpty else {
+        throw BadFlag("expected one or more settings, as 'keelson settings' lists them")
+      }
+      let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
+      return try await SettingsSession(plan: plan, folder: folder, loop: loop)
+        .update(changes, files: [:], waits: !values.boolean("no-wait"))
+    }
+  }
+
+  private static let settingsRetry = Command(
+    "retry", summary: "Continue an update that has stopped because a host failed."
+  ) {
+    .ofSettings("retry")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      try await SettingsSession(plan: plan, folder: folder, loop: loop)
+        .update([:], files: [:], waits: !values.boolean("no-wait"))
+    }
+  }
+}
+
+extension FlagSet {
+  fileprivate static func ofSettings(_ verb: String, operands: String = "") -> FlagSet {
+    var flags = FlagSet.ofCluster("keelson settings " + verb, operands: operands)
+    flags.declare("no-wait", .boolean, help: "do not wait for the hosts to apply the settings")
+    return flags
+  }
+}
+
+/// Validates the flags of `settings set`, and returns the values and the files by key.
+private func requestedSettings(_ values: FlagValues) throws -> ([String: String], [String: Bytes]) {
+  let agent = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
+  let server = try APIServerOptions.flags(values) ?? []
+  guard !(agent + server).contains(where: { $0.contains(byte: "\n") }) else {
+    throw BadFlag("the value of a flag must not contain a line break")
+  }
+  var changes = SettingKey.values(ofFlags: agent, prefix: SettingKey.agentFlag)
+    .merging(SettingKey.values(ofFlags: server, prefix: SettingKey.apiServerFlag)) { $1 }
+  for name in ["node-labels", "register-with-taints"]
+  where changes[SettingKey.agentFlag + name] != nil {
+    throw BadFlag("--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
+  }
+  if let quota = try ClusterOptions.quota(values) { changes[SettingKey.quota] = "\(quota)" }
+  if values.isGiven("proxy-mode") {
+    changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
+  }
+  var files: [String: Bytes] = [:]
+  for (flag, key) in [
+    ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),
+  ]
+  where values.isGiven(flag) {
+    let path = values.text(flag)
+    do {
+      guard try Files.status(path).size <= 256 << 10 else {
+        throw BadFlag("the file is larger than 256 KiB")
+      }
+      let contents = try Files.read(path)
+      if key == SettingKey.registries {
+        _ = try RegistrySettings(contents, file: path)
+      } else {
+        _ = try SchedulerConfiguration(file: path)
+      }
+      (files[key], changes[key]) = (contents, SettingKey.value(ofFile: contents))
+    } catch {
+      throw BadFlag("--\(flag) \(path): \((error as? BadFlag)?.message ?? "\(error)")")
+    }
+  }
+  return (changes, files)
+}
+
+/// One run of `keelson settings` on a control plane host.
+private struct SettingsSession {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+  let store: HostStore
+
+  /// A running host takes the free lock within this time.
+  private static let idleTimeout = Duration.seconds(8)
+
+  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) throws {
+    guard plan.membership != nil else {
+      throw CommandError(
+        "this command requires a multi-host cluster, but this is a single-host cluster",
+        advice: "pass the settings to 'keelson up'")
+    }
+    try plan.requireControlPlane()
+    (self.plan, self.folder, self.loop) = (plan, folder, loop)
+    store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+  }
+
+  func update(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws
+    -> Int32
+  {
+    let local = try HostSettings(folder: folder).values(in: plan)
+    try await store.updateSettings(keyIn: folder) { settings in
+      for (key, value) in changes {
+        guard
+          !value.isEmpty || key == SettingKey.proxyMode
+            || (settings.values[key] ?? local[key]) != nil
+        else { throw BadFlag("the setting \"\(key)\" is not set; see 'keelson settings'") }
+        settings.set(key, to: value, local: local[key])
+        settings.files[key] = files[key].map { Base64.encode($0) }
+      }
+      // Flags that are valid on their own may conflict with each other.
+      var changed = plan
+      changed.setValues(settings.values)
+      try changed.checkSettings()
+    }
+    guard waits else {
+      say("Saved the settings. To follow the progress, run 'keelson settings'.")
+      return 0
+    }
+    return try show(try await awaitHosts())
+  }
+
+  /// Returns when a host has failed, or when no running host is left to apply the settings.
+  private func awaitHosts() async throws -> ClusterRecords {
+    var (applied, lastProgress): (Set<String>, Instant) = ([], Machine.now())
+    while true {
+      // A store member may be restarting.
+      if let records = try? await store.records() {
+        let (rollout, hosts) = (records.settingsRollout, records.roster.hosts)
+        for host in hosts {
+          guard case .applied = rollout.state(of: host), applied.insert(host.name).inserted else {
+            continue
+          }
+          complain("\(host.name) has applied the settings")
+          lastProgress = Machine.now()
+        }
+        let holder = records.settingsLockHolder.flatMap { records.reports[$0] }
+        if rollout.isLocked, holder?.state != .waiting || holder?.settingsID != rollout.id {
+          lastProgress = Machine.now()
+        }
+        let isDone = applied.count >= hosts.count || rollout.failedHost != nil
+        if isDone || !rollout.isLocked && Machine.now() - lastProgress > Self.idleTimeout {
+          return records
+        }
+      } else if Machine.now() - lastProgress > .seconds(120) {
+        return try await store.records()
+      }
+      try await loop.sleep(for: .milliseconds(200))
+    }
+  }
+
+  /// Prints the settings and the hosts, and returns 1 if a host has failed.
+  func show(_ records: ClusterRecords) throws -> Int32 {
+    guard let settings = try records.settings?.opened(in: folder) else {
+      say("No setting was changed for all hosts. To change one, run 'keelson settings set'.")
+      return 0
+    }
+    let rows = settings.values.filter { !$0.value.isEmpty }.sorted(by: <).map { key, value in
+      guard SettingKey.files[key] == nil else { return [key, "sha256:" + value.prefix(12)] }
+      let lines = value.split(byte: "\n").map { String($0.split(atFirst: "=")?.after ?? $0) }
+      return [key, lines.commaSeparated]
+    }
+    say(TextTable.kubectl.text([["SETTING", "VALUE"]] + rows))
+    let rollout = records.settingsRollout
+    let hosts = records.roster.hosts.map { [$0.name] + Self.cells(rollout.state(of: $0)) }
+    say(TextTable.kubectl.text([["HOST", "STATE", "DETAILS"]] + hosts), terminator: "")
+    guard let failed = rollout.failedHost else { return 0 }
+    throw CommandError(
+      "the update stopped because \(failed.name) could not apply the settings",
+      advice: "change or unset the setting, or fix that host and run 'keelson settings retry'")
+  }
+
+  private static func cells(_ state: SettingsRollout.State) -> [String] {
+    switch state {
+    case .applied(let overrides):
+      ["Applied", overrides.isEmpty ? "-" : "keeps its own " + overrides.commaSeparated]
+    case .applying: ["Applying", "-"]
+    case .pending: ["Pending", "has not applied the settings yet; it may be off"]
+    case .waiting(let reason): ["Waiting", reason]
+    case .failed(let reason): ["Failed", reason]
+    case .unsupported: ["Unsupported", "its release is too old; it applies them after an upgrade"]
+    }
+  }
+}

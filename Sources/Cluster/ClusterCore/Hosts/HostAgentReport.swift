@@ -1,0 +1,59 @@
+import Base
+public import JSON
+
+/// What a host agent has recorded in the store about its host. Earlier releases record nothing.
+public struct HostAgentReport: Hashable, Sendable {
+  public var version: String
+  /// Whether all client certificates of the host contain its uid.
+  public var hasHostCertificates = false
+  /// The `ClusterSettings.id` that `state` refers to.
+  public var settingsID = ""
+  public var state = State.applied
+  /// The reason for the states `waiting` and `failed`.
+  public var reason = ""
+  /// The settings for which the host keeps its own value.
+  public var overrides: [String] = []
+
+  public enum State: String, Sendable {
+    case applied, waiting, failed
+  }
+
+  public init(version: String) {
+    self.version = version
+  }
+
+  /// Fails if the value is not one that `json` gives. A node writes the strings, and a terminal
+  /// shows them, so they are reduced to printable characters.
+  public init?(_ json: JSONValue?) {
+    guard let version = json?["version"]?.string,
+      let state = json?["state"]?.string.flatMap(State.init(rawValue:))
+    else { return nil }
+    (self.version, self.state) = (Self.printable(version), state)
+    hasHostCertificates = json?["hasHostCertificates"]?.bool == true
+    settingsID = json?["settingsID"]?.string ?? ""
+    reason = Self.printable(json?["reason"]?.string ?? "")
+    overrides = (json?["overrides"]?.array ?? []).compactMap(\.string).map(Self.printable)
+  }
+
+  public var json: JSONValue {
+    [
+      "version": .string(version), "hasHostCertificates": .bool(hasHostCertificates),
+      "settingsID": .string(settingsID), "state": .string(state.rawValue),
+      "reason": .string(Self.printable(reason)), "overrides": .array(overrides.map { .string($0) }),
+    ]
+  }
+
+  /// Returns the start of the first line, in printable ASCII.
+  private static func printable(_ text: String) -> String {
+    let line = text.utf8.prefix { $0 != 10 }.prefix(400)
+    return String(decoding: line.map { (32..<127).contains($0) ? $0 : 63 }, as: UTF8.self)
+  }
+}
+
+extension HostList {
+  /// Returns the store and control plane hosts that may still use certificates without their uid.
+  /// `reports` are by uid.
+  public func serversWithoutHostCertificates(_ reports: [String: HostAgentReport]) -> [Host] {
+    hosts.filter { $0.roles.isServer && reports[$0.uid]?.hasHostCertificates != true }
+  }
+}

@@ -1,0 +1,35 @@
+public import Base
+public import JSON
+
+/// The facts about a removed host that are needed to reject certificates without a host's uid.
+/// Earlier releases issued such certificates, so only their CN and their age identify them.
+public struct HostRevocation: Hashable, Sendable {
+  public let name: String
+  public let roles: HostRoles
+  /// The time of the removal. A host that joins later under the same name is not affected.
+  public let time: WallTime
+  /// Whether the CNs that all servers share, such as `root`, are rejected too. This requires that
+  /// every remaining server has certificates with its uid.
+  public var includesSharedNames = false
+
+  public init(of host: Host, at time: WallTime) {
+    (name, roles, self.time) = (host.name, host.roles, time)
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let name = json?["name"]?.string, let time = json?["timeMilliseconds"]?.int64, time >= 0,
+      let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })
+    else { return nil }
+    (self.name, self.roles, self.time) = (name, roles, WallTime(milliseconds: time))
+    includesSharedNames = json?["includesSharedNames"]?.bool == true
+  }
+
+  public var json: JSONValue {
+    [
+      "name": .string(name), "roles": .string("\(roles)"),
+      "timeMilliseconds": .number(JSONNumber(time.milliseconds)),
+      "includesSharedNames": .bool(includesSharedNames),
+    ]
+  }
+}

@@ -1,0 +1,62 @@
+import Base
+public import JSON
+
+/// A host's record of the cluster settings that it has applied.
+public struct AppliedSettings: Hashable, Sendable {
+  /// The last settings that were applied completely, without the contents of files.
+  public private(set) var settings = ClusterSettings()
+  /// By key, the values that the host may have received from the cluster. There are several while
+  /// an update is in progress, so that an interruption does not turn one of them into an override.
+  public private(set) var inherited: [String: [String]] = [:]
+  public private(set) var isInProgress = false
+
+  public enum Step: Hashable, Sendable {
+    case record(AppliedSettings)
+    /// Writes these values to the host's settings and files.
+    case write([String: String])
+    /// Restarts the components with outdated flags or files one at a time, and waits for them.
+    case restartComponents
+  }
+
+  public init() {}
+
+  /// Returns the steps that bring a host with the values `local` to `wanted`.
+  public func steps(to wanted: ClusterSettings, local: [String: String]) -> [Step] {
+    let changes = wanted.compare(with: local, inherited: inherited).changes
+    var done = AppliedSettings()
+    done.settings = wanted
+    done.settings.files = [:]
+    done.inherited = wanted.values.mapValues { [$0] }
+    guard !changes.isEmpty || isInProgress else { return [.record(done)] }
+    var pending = self
+    pending.isInProgress = true
+    for (key, value) in changes { pending.inherited[key] = [local[key] ?? "", value] }
+    return [.record(pending), .write(changes), .restartComponents, .record(done)]
+  }
+
+  /// Returns true if the host has nothing to do for the settings with that id.
+  public func isCurrent(_ id: String, local: [String: String]) -> Bool {
+    settings.id == id && !isInProgress
+      && settings.compare(with: local, inherited: inherited).changes.isEmpty
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let settings = ClusterSettings(json?["settings"]),
+      let members = json?["inherited"]?.object?.members
+    else { return nil }
+    self.settings = settings
+    for member in members { inherited[member.name] = member.value.array?.compactMap(\.string) }
+    isInProgress = json?["isInProgress"]?.bool == true
+  }
+
+  public var json: JSONValue {
+    let members = inherited.sorted { $0.key < $1.key }.map {
+      JSONObject.Member(name: $0.key, value: .array($0.value.map(JSONValue.string)))
+    }
+    return [
+      "settings": settings.json, "inherited": .object(JSONObject(members)),
+      "isInProgress": .bool(isInProgress),
+    ]
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+public import JSON
+
+/// The settings that `keelson settings` has changed for all hosts.
+///
+/// A key names one flag or one file. The value of a file is its digest. An empty value means that
+/// the setting was removed.
+public struct ClusterSettings: Hashable, Sendable {
+  /// A random value that changes with every update. A counter could repeat after a restore.
+  public var id = ""
+  public private(set) var values: [String: String] = [:]
+  /// The value that each key had on the control plane host before its first update. A host with
+  /// that value is assumed to have inherited it when it joined.
+  private var originals: [String: String] = [:]
+  /// The contents of the files in Base64, by key.
+  public var files: [String: String] = [:]
+
+  public init() {}
+
+  /// Sets a key. `local` is its present value on the host that runs the command.
+  public mutating func set(_ key: String, to value: String, local: String?) {
+    if originals[key] == nil { originals[key] = local ?? "" }
+    values[key] = value
+  }
+
+  /// Returns the settings without these keys.
+  public func excluding(_ keys: [String]) -> ClusterSettings {
+    var settings = self
+    for key in keys {
+      (settings.values[key], settings.originals[key], settings.files[key]) = (nil, nil, nil)
+    }
+    return settings
+  }
+
+  /// Compares a host's values with the cluster's. A value that the host did not get from the
+  /// cluster is an override, and stays. `inherited` lists the values that it did get.
+  public func compare(with local: [String: String], inherited: [String: [String]]) -> (
+    changes: [String: String], overrides: [String]
+  ) {
+    var result: (changes: [String: String], overrides: [String]) = ([:], [])
+    for (key, value) in values.sorted(by: <) {
+      let own = local[key] ?? ""
+      if own == value { continue }
+      if own.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(own) {
+        result.changes[key] = value
+      } else {
+        result.overrides.append(key)
+      }
+    }
+    return result
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let id = json?["id"]?.string, let values = Self.strings(json?["values"]),
+      let originals = Self.strings(json?["originals"]), let files = Self.strings(json?["files"])
+    else { return nil }
+    (self.id, self.values, self.originals, self.files) = (id, values, originals, files)
+  }
+
+  public var json: JSONValue {
+    func object(_ strings: [String: String]) -> JSONValue {
+      .object(JSONObject(strings.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
+    }
+    return [
+      "id": .string(id), "values": object(values), "originals": object(originals),
+      "files": object(files),
+    ]
+  }
+
+  private static func strings(_ json: JSONValue?) -> [String: String]? {
+    json?.object?.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
+  }
+}

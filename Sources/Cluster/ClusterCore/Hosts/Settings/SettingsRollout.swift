@@ -1,0 +1,48 @@
+/// The progress of one update of the cluster settings. Hosts apply it one at a time, and none
+/// starts after one has failed.
+public struct SettingsRollout: Hashable, Sendable {
+  public let id: String
+  private let hosts: HostList
+  private let reports: [String: HostAgentReport]
+  private let lockHolder: String?
+
+  public enum State: Hashable, Sendable {
+    case applied(overrides: [String])
+    case applying
+    /// The host is off, or it is not its turn.
+    case pending
+    case waiting(String)
+    case failed(String)
+    /// The host has never reported, so it has not run a release that applies cluster settings.
+    case unsupported
+  }
+
+  /// `reports` are by uid, and `lockHolder` is the uid of the host that is applying the settings.
+  public init(id: String, hosts: HostList, reports: [String: HostAgentReport], lockHolder: String?)
+  {
+    (self.id, self.hosts, self.reports, self.lockHolder) = (id, hosts, reports, lockHolder)
+  }
+
+  public func state(of host: Host) -> State {
+    if lockHolder == host.uid { return .applying }
+    guard let report = reports[host.uid] else { return .unsupported }
+    guard report.settingsID == id else { return .pending }
+    switch report.state {
+    case .applied: return .applied(overrides: report.overrides)
+    case .waiting: return .waiting(report.reason)
+    case .failed: return .failed(report.reason)
+    }
+  }
+
+  /// The host whose failure has stopped the update.
+  public var failedHost: Host? {
+    hosts.hosts.first { if case .failed = state(of: $0) { true } else { false } }
+  }
+
+  /// Whether a host is applying the settings now. A removed host's lock does not count.
+  public var isLocked: Bool { hosts.hosts.contains { $0.uid == lockHolder } }
+
+  public func mayStart(_ host: Host) -> Bool {
+    failedHost == nil && (!isLocked || lockHolder == host.uid)
+  }
+}

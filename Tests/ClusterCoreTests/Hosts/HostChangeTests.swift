@@ -1,0 +1,177 @@
+import Base
+import ClusterCore
+import Testing
+
+private func address(_ last: UInt32) -> IPv4Address { IPv4Address(bits: 0x0A00_0000 + last) }
+
+/// A host and its cluster, on which the steps of a change have their effects.
+private struct World: Equatable {
+  var own: Host
+  var stored: HostList
+  var rolesWithFiles: HostRoles
+  var runsPods: Bool
+
+  init(_ roles: HostRoles, others: [HostRoles]) {
+    own = host("own", 1, roles)
+    own.uid = "1"
+    stored = HostList([own] + others.enumerated().map { host("h\($0)", UInt32(10 + $0), $1) })
+    (rolesWithFiles, runsPods) = (roles.subtracting(.node), roles.contains(.node))
+  }
+
+  func steps(_ request: HostChange.Request, addresses: [UInt32] = [1, 2]) throws(HostChangeError)
+    -> [HostChange.Step]
+  {
+    var observed = HostChange.Observed(host: own, hosts: stored, addresses: addresses.map(address))
+    observed.rolesWithFiles = rolesWithFiles
+    return try HostChange.steps(for: request, observed)
+  }
+
+  mutating func run(_ request: HostChange.Request, stopAfter count: Int = .max) throws {
+    for step in try steps(request).prefix(count) {
+      switch step {
+      case .requestUpdate(let host), .update(let host): try update(host)
+      case .stopComponents: break
+      case .stopNode: runsPods = false
+      case .save(let host):
+        own = host
+        own.generation = max(host.generation, stored["own"]?.generation ?? 0)
+      case .deleteFiles(let roles):
+        #expect(roles.isDisjoint(with: own.roles) && roles.isDisjoint(with: record.roles))
+        rolesWithFiles.subtract(roles)
+      }
+    }
+    // The host agent does this once the store is running.
+    if count == .max, own.disagreement(with: record) == .recordOutdated { try update(own) }
+  }
+
+  var record: Host { stored["own"] ?? own }
+
+  private mutating func update(_ host: Host) throws {
+    let changed = try stored.record(changedTo: host, reserved: ReservedAddresses())
+    stored = HostList(stored.hosts.filter { $0.name != "own" } + [changed])
+  }
+}
+
+private func request(_ roles: HostRoles) -> HostChange.Request {
+  var request = HostChange.Request(roles: roles)
+  request.hasToken = true
+  return request
+}
+
+@Suite struct `A change of a host` {
+  private let move = HostChange.Request(address: address(2))
+
+  @Test func `ends in the same state after an interruption at any step`() throws {
+    let roles = (1...7).map { HostRoles(rawValue: $0) }
+    var cases = [(World(.all, others: [.node]), move)]
+    for old in roles {
+      let world = World(old, others: [.all, .all])
+      cases += [(world, move)]
+      cases += roles.filter { $0 != .node || old.contains(.node) }.map { (world, request($0)) }
+    }
+    for (start, request) in cases {
+      var expected = start
+      try expected.run(request)
+      #expect(expected.record.address == request.address ?? start.own.address)
+      #expect(expected.record.roles == request.roles ?? start.own.roles)
+      #expect(expected.own.disagreement(with: expected.record) == nil)
+      #expect(expected.own.roles.isSuperset(of: expected.rolesWithFiles))
+      #expect(expected.runsPods == (start.runsPods && expected.own.roles.contains(.node)))
+      for count in 0...(try start.steps(request).count) {
+        var world = start
+        try world.run(request, stopAfter: count)
+        try world.run(request)
+        #expect(world == expected, "\(request) after \(count) steps")
+      }
+    }
+  }
+
+  @Test func `is suggested when the address is lost`() {
+    #expect(throws: HostChangeError.addressLost(address(1), usable: [address(2)])) {
+      try World(.node, others: [.all]).steps(.init(), addresses: [2])
+    }
+  }
+
+  @Test func `of roles is not undone by a plain start`() throws {
+    var world = World(.all, others: [.all, .all])
+    try world.run(request(.node), stopAfter: 1)
+    #expect(throws: HostChangeError.rolesChanging(.node)) { try world.steps(.init()) }
+  }
+
+  @Test func `is refused if the cluster would not survive it`() {
+    #expect(throws: HostChangeError.twoMembers) { try World(.all, others: [.all]).steps(move) }
+    var world = World(.all, others: [.store, .node])
+    #expect(throws: HostChangeError.lastHost(.controlPlane)) { try world.run(request(.node)) }
+    #expect(throws: HostChangeError.tokenRequired(.all)) {
+      try World(.node, others: [.all]).steps(.init(roles: .all))
+    }
+  }
+
+  @Test func `cannot take another host's address, record or pod range`() throws {
+    let world = World(.node, others: [.all])
+    let reserved = ReservedAddresses([IPv4Range(address(100), prefixLength: 32)])
+    var wanted = world.own
+    for (last, error) in [
+      (10, HostChangeError.addressInUse(address(10), by: "h0")),
+      (UInt32(100), .addressReserved(address(100))),
+    ] {
+      wanted.address = address(last)
+      #expect(throws: error) { try world.stored.record(changedTo: wanted, reserved: reserved) }
+    }
+    (wanted.address, wanted.podRangeIndex) = (address(2), 9)
+    #expect(try world.stored.record(changedTo: wanted, reserved: reserved).podRangeIndex == 0)
+    wanted.uid = "other"
+    #expect(throws: HostChangeError.notRegistered("own")) {
+      try world.stored.record(changedTo: wanted, reserved: reserved)
+    }
+  }
+}
+
+@Suite struct `The conversion of a single-host cluster` {
+  private let observed = ClusterConversion.Observed(host: host("n1", 1, .all), nodes: ["n1", "n2"])
+
+  @Test func `leaves a complete cluster after every step`() throws {
+    var (isStopped, hasOld, hasCopy, hasKeys, isConverted) = (false, true, false, false, false)
+    for step in try ClusterConversion.steps(observed) {
+      switch step {
+      case .stopAllButStore: isStopped = true
+      case .copyStore: hasCopy = isStopped && hasOld
+      case .shareAuthorities: hasKeys = true
+      case .savePlan: isConverted = true
+      case .start, .deleteNodes: #expect(isConverted)
+      case .deleteOldMembers: hasOld = false
+      }
+      #expect(isConverted ? hasCopy && hasKeys : hasOld, "after \(step)")
+    }
+    #expect(isConverted && !hasOld)
+  }
+
+  @Test func `is refused if a removed node has pods or volumes`() {
+    var observed = observed
+    (observed.pods["n1"], observed.pods["n2"]) = (["a"], ["b"])
+    #expect(throws: ClusterConversion.Failure.podsRunning(node: "n2", ["b"])) {
+      try ClusterConversion.steps(observed)
+    }
+    observed.claims["n2"] = ["c"]
+    #expect(throws: ClusterConversion.Failure.volumesInUse(node: "n2", ["c"])) {
+      try ClusterConversion.steps(observed)
+    }
+  }
+}
+
+@Suite struct `A revocation` {
+  @Test func `includes shared names once all servers have their own, also after a restore`() {
+    var (first, second) = (host("c1", 1, .all), host("c2", 2, .store))
+    (first.uid, second.uid) = ("1", "2")
+    let added = ["3": HostRevocation(of: host("c3", 3, .all), at: WallTime(milliseconds: 5))]
+    var report = HostAgentReport(version: "1.0.0")
+    report.hasHostCertificates = true
+    var history = HostHistory()
+    history.record(added, hosts: HostList([first, second]), reports: ["1": report])
+    #expect(history.revocations == added)
+    history.record(added, hosts: HostList([first, second]), reports: ["1": report, "2": report])
+    history = HostHistory(history.json)
+    history.record(added, hosts: HostList([first, second]), reports: [:])
+    #expect(history.revocations["3"]?.includesSharedNames == true)
+  }
+}

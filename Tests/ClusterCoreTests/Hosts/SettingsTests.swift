@@ -1,0 +1,82 @@
+import ClusterCore
+import JSON
+import Testing
+
+/// A host on which the steps of a settings update have their effects.
+private struct SettingsHost {
+  var local: [String: String]
+  var running: [String: String]
+  var applied = AppliedSettings()
+
+  init(_ local: [String: String]) {
+    (self.local, running) = (local, local)
+  }
+
+  mutating func apply(_ settings: ClusterSettings, stopAfter count: Int = .max) throws {
+    for step in applied.steps(to: settings, local: local).prefix(count) {
+      switch step {
+      case .record(let next): applied = try #require(AppliedSettings(next.json))
+      case .write(let changes):
+        for (key, value) in changes { local[key] = value.isEmpty ? nil : value }
+      case .restartComponents: running = local
+      }
+    }
+  }
+}
+
+@Suite struct `Cluster settings` {
+  private func updated(_ base: ClusterSettings, _ values: [String: String]) throws
+    -> ClusterSettings
+  {
+    var settings = base
+    for (key, value) in values { settings.set(key, to: value, local: "joined") }
+    settings.id += "+"
+    return try #require(ClusterSettings(settings.json))
+  }
+
+  @Test func `replace inherited values and keep overrides, whatever step is interrupted`() throws {
+    let first = try updated(ClusterSettings(), ["a": "1", "b": "1", "c": "1", "d": "1"])
+    let second = try updated(first, ["a": "2", "b": "2", "d": ""])
+    let third = try updated(second, ["a": "3"])
+    for (one, two) in (0...4).flatMap({ one in (0...4).map { (one, $0) } }) {
+      var host = SettingsHost(["a": "joined", "b": "own", "d": "joined", "e": "own"])
+      try host.apply(first, stopAfter: one)
+      try host.apply(second, stopAfter: two)
+      #expect(!host.applied.isCurrent(third.id, local: host.local))
+      try host.apply(third)
+      #expect(host.running == ["a": "3", "b": "own", "c": "1", "e": "own"], "\(one), \(two)")
+      #expect(host.applied.isCurrent(third.id, local: host.local))
+    }
+  }
+
+  @Test func `apply again when an override is removed`() throws {
+    let settings = try updated(ClusterSettings(), ["a": "1"])
+    var host = SettingsHost(["a": "own"])
+    try host.apply(settings)
+    #expect(host.applied.isCurrent(settings.id, local: host.local))
+    #expect(!host.applied.isCurrent(settings.id, local: [:]))
+  }
+
+  @Test func `reach one host at a time, and none after a failure`() {
+    var (first, second) = (host("a", 1), host("b", 2))
+    (first.uid, second.uid) = ("1", "2")
+    var failed = HostAgentReport(version: "1.0.0")
+    (failed.settingsID, failed.state) = ("x", .failed)
+    func rollout(_ id: String, _ reports: [String: HostAgentReport], lock: String?)
+      -> SettingsRollout
+    {
+      SettingsRollout(id: id, hosts: HostList([first, second]), reports: reports, lockHolder: lock)
+    }
+    #expect([first, second].map(rollout("x", [:], lock: "1").mayStart) == [true, false])
+    #expect(!rollout("x", ["1": failed], lock: nil).mayStart(second))
+    #expect(rollout("y", ["1": failed], lock: nil).mayStart(second))
+    #expect(rollout("x", ["removed": failed], lock: "removed").mayStart(second))
+    #expect(
+      [first, second].map(rollout("y", ["1": failed], lock: nil).state) == [.pending, .unsupported])
+  }
+
+  @Test func `are reported without control characters`() {
+    let json: JSONValue = ["version": "1", "state": "failed", "reason": "a\u{1B}[2Jb\nlog"]
+    #expect(HostAgentReport(json)?.reason == "a?[2Jb")
+  }
+}
