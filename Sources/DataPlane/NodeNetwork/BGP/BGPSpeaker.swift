@@ -33,7 +33,7 @@ public final class BGPSpeaker {
     worker = try WorkerPool(threads: 1)
   }
 
-  public static var isInstalled: Bool { BIRD.program != nil }
+  public static var isInstalled: Bool { BIRD.daemon.executable != nil }
 
   /// Stops the BIRD process of this thread's network namespace, and removes its files.
   public static func remove() throws { try BIRD().remove() }

@@ -9,22 +9,15 @@ struct BIRD: Sendable {
   /// The configuration that the running process is known to have.
   private var applied: BIRDConfiguration?
 
-  private struct Failure: Error, CustomStringConvertible {
-    let description: String
-  }
+  private typealias Failure = ExternalDaemon.Failure
 
-  private static let timeoutMilliseconds: Int32 = 15_000
+  static let daemon = ExternalDaemon(name: "bird", package: "bird2")
   /// BIRD parses data from the network, so it runs as the user `nobody`.
   private static let user = "65534"
 
   /// Refers to the BIRD process of this thread's network namespace.
   init() throws(Errno) {
-    directory = "/run/keelson-bgp-\(try Files.status("/proc/thread-self/ns/net").inode)"
-  }
-
-  static var program: String? {
-    let search = (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin"
-    return Process.find("bird", path: search)
+    directory = try ExternalDaemon.runtimeDirectory("bgp")
   }
 
   private var socket: String { directory + "/bird.ctl" }
@@ -56,21 +49,7 @@ struct BIRD: Sendable {
   /// Kills the process, which closes its sessions, and removes its files.
   func remove() throws {
     guard Files.exists(directory) else { return }
-    for status in try ProcessStatus.all() where status.command == "bird" {
-      // The process may have exited in the meantime.
-      guard
-        case .success(let line) = Result(catching: { try Files.read("/proc/\(status.pid)/cmdline") }
-        ),
-        line.text.split(byte: "\0").dropFirst().map(String.init).starts(with: arguments)
-      else { continue }
-      do throws(Errno) {
-        let process = try ProcessDescriptor(pid: status.pid)
-        try process.signal(.kill)
-        try Self.awaitReadable(process.rawValue)
-      } catch {
-        if error != .noProcess { throw error }
-      }
-    }
+    try ExternalDaemon.send(.kill, to: Self.daemon.processes(startedWith: arguments))
     try Files.removeTree(directory)
   }
 
@@ -82,21 +61,9 @@ struct BIRD: Sendable {
   }
 
   private func start() throws {
-    guard let program = Self.program else {
-      throw Failure(description: "bird is not installed; run 'apt-get install bird2' on the node")
-    }
-    let logFile = directory + "/start.log"
-    let log = try Files.open(logFile, [.write, .create, .truncate], mode: 0o600)
-    var specification = ProcessSpecification(
-      program, arguments + ["-u", Self.user, "-g", Self.user])
-    specification.folder = directory
-    specification.environment = []
-    specification.descriptors = [nil, log.rawValue, log.rawValue]
-    let exit = try Process.spawn(specification).wait()
-    try log.close()
-    guard exit == .exited(code: 0) else {
-      let reason = try Files.read(logFile).text.split(byte: "\n").first.map(String.init)
-      throw Failure(description: "bird failed to start: \(reason ?? "exit code \(exit.shellCode)")")
+    let identity = ["-u", Self.user, "-g", Self.user]
+    if let reason = try Self.daemon.run(arguments + identity, in: directory) {
+      throw Failure("bird failed to start: \(reason)")
     }
     // BIRD gives the control socket to its own user, which other programs share.
     try Files.setOwner(socket, user: 0, group: 0)
@@ -111,7 +78,7 @@ struct BIRD: Sendable {
       if !isGreeting { try connection.descriptor.write(Bytes(command + "\n")) }
       response = ""
       while try !Self.isComplete(response) {
-        try Self.awaitReadable(connection.rawValue)
+        try ExternalDaemon.awaitReadable(connection.rawValue)
         let part = try connection.descriptor.read(16 << 10)
         guard !part.isEmpty else { throw Errno.connectionReset }
         response += part.text
@@ -127,11 +94,7 @@ struct BIRD: Sendable {
       let line = response.split(byte: "\n").last(where: { !$0.isEmpty }),
       let code = UInt16(line.prefix(4)), line.dropFirst(4).first == " "
     else { return false }
-    guard code < 8000 else { throw Failure(description: "bird reported: \(line.dropFirst(5))") }
+    guard code < 8000 else { throw Failure("bird reported: \(line.dropFirst(5))") }
     return true
-  }
-
-  private static func awaitReadable(_ descriptor: Int32) throws(Errno) {
-    try Epoll.awaitReadable(descriptor, milliseconds: timeoutMilliseconds)
   }
 }
