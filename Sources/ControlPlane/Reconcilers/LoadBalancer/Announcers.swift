@@ -42,6 +42,21 @@ enum Announcers {
     return reports.filter { serving.contains($0.key) }
   }
 
+  /// Returns whether any node advertises the address over an established BGP session.
+  static func isAdvertised(
+    _ address: IPAddress, of service: BalancedService, in view: ClusterView
+  ) -> Bool {
+    let nodes: [String] =
+      service.isLocal
+      ? endpoints(of: service.name, in: view)
+        .filter { $0.address.family == address.family && $0.state == .ready }.compactMap(\.node)
+      : view.objects(.node).map(\.meta.name)
+    return nodes.contains { node in
+      guard let stored = view[.actualBalancer(node)] else { return false }
+      return BalancerReport(stored.json).bgpFamilies.contains(address.family)
+    }
+  }
+
   private static func endpoints(of service: ServiceName, in view: ClusterView)
     -> [EndpointsRecord.Endpoint]
   {

@@ -95,7 +95,7 @@ public struct LoadBalancerReconciler: Reconciler {
   ) -> [StoreKey] {
     let before = BalancerReport(old?.json ?? JSONObject())
     let after = BalancerReport(new?.json ?? JSONObject())
-    guard before.networks == after.networks else {
+    guard before.networks == after.networks, before.bgpFamilies == after.bgpFamilies else {
       return view.objects(.service).flatMap { keys(of: $0) }
     }
     return after.held.filter { before.held[$0] != $1 }.keys.sorted().map { .balancer("\($0)") }

@@ -104,8 +104,13 @@ struct PoolAssignment {
   private func state(of records: [(address: IPAddress, record: BalancerRecord)])
     -> Conditions.Statement
   {
-    guard let silent = records.first(where: \.record.nodes.isEmpty)?.address else {
-      let parts = records.map { "node/\($0.record.nodes[0]) announces \($0.address)" }
+    let unreachable = records.first {
+      $0.record.nodes.isEmpty && !Announcers.isAdvertised($0.address, of: service, in: view)
+    }
+    guard let silent = unreachable?.address else {
+      let parts = records.map { address, record in
+        record.nodes.first.map { "node/\($0) announces \(address)" } ?? "BGP advertises \(address)"
+      }
       return .balancerReady("Announced", parts.joined(separator: ", "))
     }
     let nodes = service.isLocal ? "no node that runs an endpoint of the Service" : "no node"

@@ -11,7 +11,8 @@ extension Inquiry {
     "AddressUnavailable": "choose a free address in --load-balancer-pool, or remove loadBalancerIP",
     "NotAnnounced": "a node can announce the address only if it runs 'keelson proxy', "
       + "has an address in the same subnet, and does not have the label "
-      + BalancerNode.exclusionLabel,
+      + BalancerNode.exclusionLabel
+      + "; with BGP, a node needs an established session instead (see 'keelson status')",
     "NoProvider": "see 'keelson help load-balancers'",
     "SyncLoadBalancerFailed": "fix that error; the provider is called again within five minutes",
   ]

@@ -5,8 +5,9 @@ import NodeNetworkCore
 
 /// Advertises a node's routes through BIRD. It runs in the proxy, on the event loop's thread.
 public final class BGPSpeaker {
-  /// One message for each session that is down, or the reason why BIRD is not running.
-  private(set) var problems: [String] = []
+  private(set) var sessions = BGPSessions()
+  /// Called when the IP families that have an established session change.
+  var onFamiliesChange: (Set<IPFamily>) -> Void = { _ in }
   private let settings: BGPSettings
   private let nodeAddresses: [IPAddress]
   private let loop: EventLoop
@@ -64,11 +65,13 @@ public final class BGPSpeaker {
     isBusy = true
     loop.offload(to: worker) { [bird] in
       var next = bird
-      let problems = next.synchronize(configuration)
-      return (next, problems)
-    } completion: { [weak self] (next: BIRD, problems: [String]) in
+      let sessions = next.synchronize(configuration)
+      return (next, sessions)
+    } completion: { [weak self] (next: BIRD, sessions: BGPSessions) in
       guard let self else { return }
-      (self.bird, self.problems, self.isBusy) = (next, problems, false)
+      let hasChanged = sessions.establishedFamilies != self.sessions.establishedFamilies
+      (self.bird, self.sessions, self.isBusy) = (next, sessions, false)
+      if hasChanged { self.onFamiliesChange(sessions.establishedFamilies) }
       if self.wanted != configuration { self.synchronize() }
     }
   }

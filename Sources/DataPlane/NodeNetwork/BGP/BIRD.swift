@@ -25,8 +25,8 @@ struct BIRD: Sendable {
   /// These arguments also distinguish the process from any other BIRD on the host.
   private var arguments: [String] { ["-c", configurationFile, "-s", socket] }
 
-  /// Starts or reconfigures the process if necessary. Returns a message for each problem.
-  mutating func synchronize(_ configuration: BIRDConfiguration) -> [String] {
+  /// Starts or reconfigures the process if necessary. Returns the state of its sessions.
+  mutating func synchronize(_ configuration: BIRDConfiguration) -> BGPSessions {
     do {
       if case .failure = Result(catching: { try request("show status") }) {
         try remove()
@@ -37,12 +37,12 @@ struct BIRD: Sendable {
         _ = try request("configure")
       }
       applied = configuration
-      return configuration.problems(inProtocols: try request("show protocols"))
+      return configuration.sessions(inProtocols: try request("show protocols"))
     } catch {
       applied = nil
-      return [
+      return BGPSessions(problems: [
         "cannot advertise BGP routes: " + (error is Errno ? "\(directory): " : "") + "\(error)"
-      ]
+      ])
     }
   }
 

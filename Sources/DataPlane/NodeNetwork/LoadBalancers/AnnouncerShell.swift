@@ -25,7 +25,10 @@ final class AnnouncerShell {
     readLinks()
   }
 
-  func take(_ records: [IPAddress: BalancerRecord]) { host.take(.records(records)) }
+  func take(_ records: [IPAddress: BalancerRecord], bgpFamilies: Set<IPFamily>) {
+    host.take(.bgpFamilies(bgpFamilies))
+    host.take(.records(records))
+  }
 
   /// The report is left to end with its lease.
   func close() {

@@ -15,6 +15,7 @@ public final class BalancerProcess {
   private var records: [IPAddress: BalancerRecord] = [:]
   private var announcer: AnnouncerShell?
   private var mayAnnounce = false
+  private var bgpFamilies: Set<IPFamily> = []
 
   /// Without a client, as beside a proxy that follows a file, it only answers health checks.
   public init(
@@ -40,12 +41,18 @@ public final class BalancerProcess {
     handOver()
   }
 
+  /// Sets the IP families for which the node reports an established BGP session.
+  func setBGPFamilies(_ families: Set<IPFamily>) {
+    bgpFamilies = families
+    handOver()
+  }
+
   private func handOver() {
     guard mayAnnounce, let client, !records.isEmpty else {
       announcer.take()?.close()
       return
     }
     announcer = announcer ?? AnnouncerShell(node: node, client: client, loop: loop, logger: logger)
-    announcer?.take(records)
+    announcer?.take(records, bgpFamilies: bgpFamilies)
   }
 }

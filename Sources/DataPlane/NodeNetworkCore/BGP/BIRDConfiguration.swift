@@ -43,22 +43,28 @@ public struct BIRDConfiguration: Equatable, Sendable {
     return lines.joined(separator: "\n") + "\n"
   }
 
-  /// Returns one message for each session that is down in the response to `show protocols`.
-  public func problems(inProtocols response: String) -> [String] {
+  /// Reads the response to `show protocols`.
+  public func sessions(inProtocols response: String) -> BGPSessions {
     // A line begins with a reply code and a hyphen, or with a space.
     let rows = response.split(byte: "\n").map { line in
       String(line.drop { $0.isNumber || $0 == "-" }).split(byte: " ").filter { !$0.isEmpty }
         .map(String.init)
     }
-    return settings.peers.compactMap { peer -> String? in
+    var sessions = BGPSessions()
+    for peer in settings.peers {
       let row = rows.first { $0.first == Self.name(of: peer) } ?? []
-      if row.contains("Established") { return nil }
+      if row.contains("Established") {
+        sessions.establishedFamilies.insert(peer.address.family)
+        continue
+      }
       // The last error follows the state, and begins with a word such as "Socket:" or "Received:".
       let error = row.drop { !$0.hasSuffix(":") }.joined(separator: " ")
-      return "the BGP session with \(peer.address) is not established"
-        + (error.isEmpty ? "" : " (\(error))")
-        + "; check --bgp-peer, --bgp-as and the peer's configuration"
+      sessions.problems.append(
+        "the BGP session with \(peer.address) is not established"
+          + (error.isEmpty ? "" : " (\(error))")
+          + "; check --bgp-peer, --bgp-as and the peer's configuration")
     }
+    return sessions
   }
 
   /// A router ID has 32 bits and is not zero, so an IPv6-only node uses a hash of its address.

@@ -49,6 +49,8 @@ public struct Announcer: Core, Sendable {
     /// These are all records that the store has.
     case records([IPAddress: BalancerRecord])
     case links([Link])
+    /// The IP families for which the node has an established BGP session.
+    case bgpFamilies(Set<IPFamily>)
     case frame(Frame, link: UInt32)
     case store(StoreEvent)
   }
@@ -98,6 +100,7 @@ public struct Announcer: Core, Sendable {
       links = all
       reporter.report.networks = Set(all.map(\.network)).sorted()
       takePosts(&effects)
+    case .bgpFamilies(let families): reporter.report.bgpFamilies = families
     case .frame(let frame, let index):
       guard let beat = Beat(frame) else { return }
       for stand in beat.stands where link(for: stand.address)?.index == index {

@@ -8,6 +8,8 @@ public struct BalancerReport: Equatable, Sendable {
   public var networks: [IPRange]
   /// The addresses that it announces, each with the term in which it began to.
   public var held: [IPAddress: Int64]
+  /// The IP families for which the node has an established BGP session.
+  public var bgpFamilies: Set<IPFamily> = []
 
   public init(networks: [IPRange] = [], held: [IPAddress: Int64] = [:]) {
     self.networks = networks
@@ -22,6 +24,8 @@ public struct BalancerReport: Equatable, Sendable {
     for member in json["held"]?.object?.members ?? [] {
       if let address = IPAddress(member.name) { held[address] = member.value.int64 }
     }
+    let names = json["bgpFamilies"]?.array ?? []
+    bgpFamilies = Set([.v4, .v6].filter { (family: IPFamily) in names.contains(.string("\(family)")) })
   }
 
   public var json: JSONObject {
@@ -29,6 +33,9 @@ public struct BalancerReport: Equatable, Sendable {
     json["networks"] = .array(networks.map { .string("\($0)") })
     json["held"] = .object(
       JSONObject(held.sorted(by: <).map { .init(name: "\($0)", value: .number(JSONNumber($1))) }))
+    if !bgpFamilies.isEmpty {
+      json["bgpFamilies"] = .array(bgpFamilies.map(\.description).sorted().map(JSONValue.string))
+    }
     return json
   }
 

@@ -76,6 +76,11 @@ class BGP(lab.Case):
     def expect(self, routes):
         lab.until(lambda: self.routes() == routes, lambda: f"{routes}, but the router has {self.routes()}")
 
+    def expect_condition(self, status, reason):
+        def condition():
+            return [(each["status"], each["reason"]) for each in self.get("web", "services")["status"]["conditions"]]
+        lab.until(lambda: condition() == [(status, reason)], lambda: f"{reason}, but the Service has {condition()}")
+
     def greeting(self, address):
         with self.router.entered(), contextlib.suppress(OSError), \
                 socket.create_connection((address, 80), timeout=2) as client:
@@ -97,14 +102,17 @@ class BGP(lab.Case):
         self.expect(pods | {address: ["n1", "n2"] for address in addresses})
         for address in [*addresses, self.wait("web")["status"]["podIP"]]:
             lab.until(lambda address=address: self.greeting(address) == "web", f"a response from {address}")
+        self.expect_condition("True", "Announced")
 
         self.patch("web", {"spec": {"externalTrafficPolicy": "Local"}}, "services")
         self.expect(pods | {address: ["n2"] for address in addresses})
         self.assertEqual(self.greeting(addresses[0]), "web")
         self.delete("web")
         self.expect(pods)
+        self.expect_condition("Unknown", "NotAnnounced")
         self.patch("web", {"spec": {"externalTrafficPolicy": "Cluster"}}, "services")
         self.expect(pods | {address: ["n1", "n2"] for address in addresses})
+        self.expect_condition("True", "Announced")
         self.delete("web", "services")
         self.expect(pods)
 

@@ -58,6 +58,7 @@ public final class ProxyProcess {
     // An earlier proxy may have left BIRD running.
     if !settings.bgp.isEnabled { try BGPSpeaker.remove() }
     let bgp = settings.bgp.isEnabled ? try BGPSpeaker(settings, loop: loop) : nil
+    bgp?.onFamiliesChange = balancer.setBGPFamilies
     let keyPublisher =
       settings.overlay == .wireguard
       ? client.map { WireGuardKeyPublisher(node: settings.node, client: $0, logger: logger) } : nil
@@ -143,7 +144,7 @@ public final class ProxyProcess {
     let begun = Machine.now()
     do {
       var outcome = try kernel.carryOut(order, now: begun)
-      outcome.problems += bgp?.problems ?? []
+      outcome.problems += bgp?.sessions.problems ?? []
       if let key = kernel.wireGuardKey { keyPublisher?.publish(key) }
       host.take(.written(outcome))
       metrics.writeSeconds.observe(Machine.now() - begun)
