@@ -16,6 +16,8 @@ import NodeNetworkCore
 final class NodeRouter: Sendable {
   /// There is one for each family.
   private let routings: [NodeRouting]
+  /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
+  private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
   private let folder: String
   /// This process has prepared the host for these. Its lock also guards the folder's files.
@@ -27,6 +29,10 @@ final class NodeRouter: Sendable {
 
   init(_ settings: NetworkSettings, nodeFolder: String) {
     routings = settings.families.map { NodeRouting(range: $0.podRange, nodeFolder: nodeFolder) }
+    let protectsPlugins = settings.overlay == .wireguard && settings.cniConfigurationFolder != nil
+    pluginRoutings = (protectsPlugins ? settings.families : []).map {
+      NodeRouting(range: $0.podRange, nodeFolder: nodeFolder + "/cni")
+    }
     self.settings = settings
     folder = nodeFolder + "/network"
   }
@@ -56,8 +62,15 @@ final class NodeRouter: Sendable {
     connected.with { $0[link.name] = (link, addresses) }
   }
 
-  /// Puts back the tables of the node and its pods, which a firewall's reload may have flushed.
+  /// Adds the rules that drop unencrypted traffic of pods that CNI plugins connect. Does nothing
+  /// without WireGuard.
+  func protectPluginPods() throws(HostFailure) {
+    for routing in pluginRoutings { try prepareHost(for: routing) }
+  }
+
+  /// Restores the tables of the node and its pods, which a firewall's reload may have flushed.
   func repair() throws(HostFailure) {
+    if prepared.with({ !$0.isDisjoint(with: pluginRoutings) }) { try protectPluginPods() }
     try connected.with { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
       for pod in pods.values { try HostPorts(link: pod.link).open(to: pod.addresses, settings) }
@@ -100,8 +113,11 @@ final class NodeRouter: Sendable {
       let table = NFTable(routing)
       // Asked first: a kernel without nftables must fail before anything is left to remove.
       if try table.exists(), prepared.contains(routing) { return }
-      // The pods' routes would cut the host off from such a network.
-      if let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps) {
+      let isForPlugins = pluginRoutings.contains(routing)
+      // The pods' routes would cut the host off from such a network. A plugin's bridge is one.
+      if !isForPlugins,
+        let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps)
+      {
         throw HostFailure(
           "the pod CIDR \(routing.range) overlaps the host's network \(network): choose "
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
@@ -113,7 +129,8 @@ final class NodeRouter: Sendable {
         try NetlinkSocket.change(routing.unreachable.addition, unless: .exists)
         try IPStack.forward(routing.range.family)
       }
-      try table.load(routing.rules(settings))
+      try table.load(
+        isForPlugins ? routing.pluginEncryptionRules(settings) : routing.rules(settings))
       prepared.insert(routing)
     }
   }

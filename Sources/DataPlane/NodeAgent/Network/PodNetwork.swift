@@ -124,6 +124,8 @@ public final class PodNetwork: Sendable {
     if attachment.chain == nil {
       try router.adopt(
         PodLink(attachment), addresses: result.addresses.compactMap { IPAddress($0) })
+    } else {
+      try router.protectPluginPods()
     }
     try bridgeFilter.note(attachment.chain)
     return result.addresses
@@ -141,6 +143,7 @@ public final class PodNetwork: Sendable {
     if isDamaged { try undo(attachment, in: folder) }
     let result: NetworkResult
     if let chain {
+      try router.protectPluginPods()
       // Plugins keep their addresses on disk, so their DEL is owed even after a loss of power.
       try trying(to: "write \(folder.attachmentPath)") { () throws(Errno) in
         try Files.replace(folder.attachmentPath, with: attachment.encoded)

@@ -37,6 +37,8 @@ public struct NodeRouting: Hashable, Sendable {
     let (family, ip) = (range.family, range.family.nftName)
     let outside = (settings.families.map(\.clusterRange) + settings.unmasqueradedRanges)
       .filter { $0.family == family }.map { "\(ip) daddr != \($0)" }.joined(separator: " ")
+    let encryption = encryptionGuard(
+      settings, inbound: "iifname \(pods) accept", outbound: "oifname \(pods) accept")
     return NFTScript.replacing(
       table, family,
       with: """
@@ -53,7 +55,7 @@ public struct NodeRouting: Hashable, Sendable {
           \(settings.overlay.deviceName.map { "oifname \"\($0)\" accept" } ?? "")
           \(ip) saddr \(range) \(outside) masquerade fully-random
         }
-        """ + (settings.overlay == .wireguard ? encryptionGuard(settings) : ""))
+        """ + (settings.overlay == .wireguard ? encryption : ""))
   }
 
   /// Returns a rule that drops packets that a pod has encapsulated itself, because their inner
@@ -67,25 +69,43 @@ public struct NodeRouting: Hashable, Sendable {
     }
   }
 
-  /// Returns chains that drop unencrypted pod traffic from and to other hosts. They apply even
-  /// before the proxy has added its routes, and if another route takes precedence.
-  private func encryptionGuard(_ settings: NetworkSettings) -> String {
+  /// Returns the `nft -f` script for a node that uses WireGuard with CNI plugins. The names of the
+  /// plugins' devices are unknown, so routes identify the devices of this node's pods.
+  public func pluginEncryptionRules(_ settings: NetworkSettings) -> String {
     let ip = range.family.nftName
-    let devices = ["lo", PodLink.namePrefix + "*", settings.overlay.deviceName ?? ""]
-    func others(_ key: String) -> String {
-      devices.map { "\(key) != \"\($0)\"" }.joined(separator: " ")
-    }
+    let neighborDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n  "
+    return NFTScript.replacing(
+      table, range.family,
+      with: encryptionGuard(
+        settings,
+        inbound: (range.family == .v6 ? neighborDiscovery : "")
+          + "\(ip) saddr \(range) fib saddr . iif oif exists accept",
+        outbound: "\(ip) daddr \(range) accept"))
+  }
+
+  /// Returns chains that drop unencrypted pod traffic from and to other hosts. They apply even
+  /// before the proxy has added its routes, and if another route takes precedence. `inbound` and
+  /// `outbound` are rules that accept the traffic of this node's pods.
+  private func encryptionGuard(_ settings: NetworkSettings, inbound: String, outbound: String)
+    -> String
+  {
+    let ip = range.family.nftName
+    let trusted = "{ \"lo\", \"\(settings.overlay.deviceName ?? "")\" }"
     let cluster = settings.families.map(\.clusterRange).first(of: range.family) ?? range
     return """
 
       chain unencrypted-in {
         type filter hook prerouting priority raw
-        \(ip) saddr \(cluster) \(others("iifname")) drop
-        \(ip) daddr \(cluster) \(others("iifname")) drop
+        \(inbound)
+        iifname \(trusted) accept
+        \(ip) saddr \(cluster) drop
+        \(ip) daddr \(cluster) drop
       }
       chain unencrypted-out {
         type filter hook postrouting priority filter
-        \(ip) daddr \(cluster) \(others("oifname")) drop
+        \(outbound)
+        oifname \(trusted) accept
+        \(ip) daddr \(cluster) drop
       }
       """
   }

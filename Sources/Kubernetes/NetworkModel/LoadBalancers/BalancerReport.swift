@@ -25,7 +25,8 @@ public struct BalancerReport: Equatable, Sendable {
       if let address = IPAddress(member.name) { held[address] = member.value.int64 }
     }
     let names = json["bgpFamilies"]?.array ?? []
-    bgpFamilies = Set([.v4, .v6].filter { (family: IPFamily) in names.contains(.string("\(family)")) })
+    bgpFamilies = Set(
+      [.v4, .v6].filter { (family: IPFamily) in names.contains(.string("\(family)")) })
   }
 
   public var json: JSONObject {

@@ -5,14 +5,16 @@
 
 import contextlib
 import errno
+import os
 import sys
+from pathlib import Path
 
 import three_nodes  # It makes the lab importable.
 
 # isort: split
 import lab
 import test_pairs
-from places import UDP
+from places import UDP, Place
 
 
 class Overlay(test_pairs.Pairs):
@@ -27,7 +29,21 @@ class Overlay(test_pairs.Pairs):
         self.assertEqual([test_pairs.mtu(pod) for pod in self.pods.values()], [self.mtu] * 3)
 
 
-class WireGuard(Overlay, lab.Case):
+class Encrypted:
+    def test_a_route_around_the_tunnel_drops_pod_traffic(self):
+        route = f"{self.pods['n1'].address} via {self.nodes['n1'].address}"
+        self.nodes["n2"].ip(f"route add {route}")
+        self.addCleanup(self.nodes["n2"].ip, f"route delete {route}")
+        with self.nodes["n2"].socket(UDP) as client, self.assertRaises(OSError) as failure:
+            client.sendto(b"secret", (self.pods["n1"].address, 7))
+        self.assertEqual(failure.exception.errno, errno.EPERM)
+
+
+class IPIP(Overlay, lab.Case):
+    flags, mtu = ("--nodes", "3", "--overlay", "ipip"), 1480
+
+
+class WireGuard(Encrypted, Overlay, lab.Case):
     flags, mtu = ("--nodes", "3", "--overlay", "wireguard"), 1440
 
     def wg(self, node, field):
@@ -39,15 +55,39 @@ class WireGuard(Overlay, lab.Case):
             stored = self.cluster.keelson("store", "get", f"/network/wireguard/{node}", "--print-value-only")
             self.assertEqual(stored.stdout.split(), self.wg(node, "public-key"))
 
-    def test_a_route_around_the_tunnel_drops_pod_traffic(self):
-        route = f"{self.pods['n1'].address} via {self.nodes['n1'].address}"
-        self.nodes["n2"].ip(f"route add {route}")
-        self.addCleanup(self.nodes["n2"].ip, f"route delete {route}")
-        with self.nodes["n2"].socket(UDP) as client, self.assertRaises(OSError) as failure:
-            client.sendto(b"secret", (self.pods["n1"].address, 7))
-        self.assertEqual(failure.exception.errno, errno.EPERM)
+
+class WireGuardWithBridge(Encrypted, test_pairs.Chain, lab.Case):
+    version, overlay = "1.0.0", "wireguard"
+
+    @staticmethod
+    def plugins(directory):
+        return [{"type": "bridge", "isGateway": True, "hairpinMode": True, "mtu": 1440,
+                 "capabilities": {"ipRanges": True},
+                 "ipam": {"type": "host-local", "dataDir": directory, "routes": [{"dst": "0.0.0.0/0"}]}}]
+
+    def test_a_machine_outside_the_tunnel_cannot_reach_a_pod(self):
+        outside = Place(f"{lab.SCRATCH}/outside", "10.243.0.100")
+        os.mknod(outside.path)
+        lab.run("unshare", f"--net={outside.path}", "true")
+        self.addCleanup(lab.run, "umount", outside.path)
+        lab.run(*f"ip link add outside up master keelson0 type veth peer name eth0 netns {outside.path}".split())
+        self.addCleanup(lab.run, "ip", "link", "delete", "outside")
+        for command in ("link set eth0 up", f"address add {outside.address}/24 dev eth0",
+                        f"route add 10.244.0.0/16 via {self.nodes['n2'].address}"):
+            outside.ip(command)
+        # Otherwise the first node's rules would drop the packet on the bridge, before it reaches n2.
+        setting = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
+        self.addCleanup(setting.write_text, setting.read_text())
+        setting.write_text("0")
+        with self.pods["n2"].socket(UDP, 7) as server, self.nodes["n2"].socket(UDP, 7) as node, \
+                outside.socket(UDP) as client, self.pods["n3"].socket(UDP) as peer:
+            client.sendto(b"unencrypted", (self.pods["n2"].address, 7))
+            client.sendto(b"later", (self.nodes["n2"].address, 7))
+            self.assertEqual(node.recv(100), b"later")
+            peer.sendto(b"encrypted", (self.pods["n2"].address, 7))
+            self.assertEqual(server.recv(100), b"encrypted")
 
 
 if __name__ == "__main__":
-    tests = [f"pairs_on_overlays.{name}" for name in sys.argv[1:] or ["WireGuard"]]
+    tests = [f"pairs_on_overlays.{name}" for name in sys.argv[1:] or ["IPIP", "WireGuard", "WireGuardWithBridge"]]
     sys.exit(lab.main(tests, str(three_nodes.HERE), contextlib.nullcontext))

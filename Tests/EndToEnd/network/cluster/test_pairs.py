@@ -197,6 +197,7 @@ class Chain(Pairs):
     """All nodes use the CNI plugins in `plugins`."""
 
     own_host = True
+    overlay = "none"
 
     @classmethod
     def setUpClass(cls):
@@ -204,7 +205,7 @@ class Chain(Pairs):
         directory = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
         (directory / "pods.conflist").write_text(
             json.dumps({"cniVersion": cls.version, "name": "pods", "plugins": cls.plugins(str(directory))}))
-        cls.flags = ("--nodes", "3", f"--agent-flag=cni-conf-dir={directory}",
+        cls.flags = ("--nodes", "3", "--overlay", cls.overlay, f"--agent-flag=cni-conf-dir={directory}",
                      "--agent-flag=cni-bin-dir=/usr/lib/cni")
         super().setUpClass()
 
