@@ -1893,7 +1893,7 @@ a lease and is deleted when that lease expires.
 | `/nodes/<node>/actual/ingress` | Which Ingresses haproxy serves, and which parts of them were skipped | Node proxy | `ingress` |
 | `/nodes/<node>/actual/node` | The node's properties and resources, and whether the agent has seen its Node | Node agent | `node-lifecycle` |
 | `/nodes/<node>/actual/proxy` | Leased: the proxy's mode and errors, how often it restored modified kernel rules, and a store revision up to which it has applied all changes | Node proxy | `drain`, `node-lifecycle` |
-| `/nodes/<node>/actual/balancer` | Leased: the node's networks and the load balancer addresses that it announces | Node proxy | `load-balancer` |
+| `/nodes/<node>/actual/balancer` | Leased: the node's networks, the load balancer addresses that it announces, and the IP families of its BGP sessions | Node proxy | `load-balancer` |
 | `/nodes/<node>/heartbeat` | Leased and empty: the key exists while the node agent is running | Node agent | `node-lifecycle` |
 
 Each node reports its status in the keys under `/nodes/<node>/actual/`. The store (Keelson's equivalent of etcd) allows
@@ -4587,6 +4587,7 @@ protocol bgp nodes {
 
 A host that joins inherits both flags from the control plane host. To change them, run `keelson up` with the new values
 on each host. A session carries the routes of its own IP family, so a dual-stack cluster needs an IPv4 and an IPv6 peer.
+A host that runs a Keelson release without BGP support cannot join the cluster.
 
 ## Advertised routes
 
@@ -4597,7 +4598,8 @@ on each host. A session carries the routes of its own IP family, so a dual-stack
 | The same, with `externalTrafficPolicy: Local` | Each node that has a ready endpoint | The node has no ready endpoint |
 
 If the router supports equal-cost multipath (ECMP) routing, it distributes connections across the nodes. If a host fails,
-the router withdraws its routes after the hold time of 30 seconds. `keelson down` withdraws them immediately.
+the router withdraws its routes after the hold time of 30 seconds. `keelson down` withdraws them immediately. The
+Service condition `LoadBalancerReady` is true while a node advertises the IP over an established session.
 
 Cluster IPs and `externalIPs` are never advertised. Nodes accept no routes from their peers. With `--overlay none`, a node
 sends packets for the pods of a node in another subnet to the router through which it reaches that node.
@@ -4615,12 +4617,9 @@ birdc -s /run/keelson-bgp-$(stat -Lc %i /proc/self/ns/net)/bird.ctl show protoco
 ## Limits
 
 - BGP passwords, communities and BFD are not supported. No other program can use TCP port 179 at the node's IP.
-- The Service condition `LoadBalancerReady` describes only layer 2 announcements. For a pool outside the nodes' subnets,
-  it shows `NotAnnounced` even if BGP advertises the IP.
 - The label `node.kubernetes.io/exclude-from-external-load-balancers` does not affect BGP.
 - The rules that Keelson adds to a host firewall do not allow other machines to connect directly to pod IPs.
 - In a cluster that `keelson up --nodes` creates on one host, only routers on the bridge `keelson0` can peer with the nodes.
-- A host that runs a Keelson release without BGP support ignores the flags and advertises nothing.
 
 """#),
   ManualPage(topic: "wireguard", aliases: [], chapter: "Networking", title: "Encrypting pod traffic with WireGuard", text: #"""
@@ -4653,13 +4652,14 @@ The key survives a restart of the proxy, and changes after a reboot or `keelson 
 - A node drops packets for pod IPs that would leave on another device, even if you add a route for them.
 - A node drops unencrypted packets from other machines that have a pod IP as their source or destination.
 
+These rules also apply to pods that CNI plugins connect. The plugins must allocate pod IPs from the node's pod range.
+
 ## Limits
 
 - WireGuard does not carry traffic between the hosts' own addresses, which includes pods that use `hostNetwork` and
   connections from a host to the node ports of another host. It also does not carry traffic to hosts that have no `node`
   role. Keelson's own components use TLS for these connections.
 - Nodes must reach each other at their node IPs, without NAT.
-- With CNI plugins, the routes between nodes use WireGuard, but the node agent adds no rules that drop unencrypted packets.
 - The public key of a deleted Node stays in the store, but is not used. To remove it, run
   `keelson store del /network/wireguard/NODE`.
 

@@ -147,6 +147,14 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
       (VersionSkew.objection(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
   }
 
+  @Test(arguments: [
+    ("0.1.0", false), ("0.1.5", false), ("0.1.6", true), ("0.1.10", true), ("0.2.0", true),
+  ])
+  func `a cluster with BGP refuses versions that would ignore it`(version: String, isAllowed: Bool)
+  {
+    #expect((VersionSkew.objectionToBGP(version: version) == nil) == isAllowed)
+  }
+
   @Test(arguments: [HostRoles.node, .controlPlane])
   func `this version works with the released one`(roles: HostRoles) {
     #expect(

@@ -29,6 +29,14 @@ public enum VersionSkew {
     return numbers(version).lexicographicallyPrecedes(numbers(other))
   }
 
+  /// Returns why a host of that version cannot join a cluster that uses BGP, or nil if it can.
+  /// Older versions ignore the BGP settings, so routers would have no route to the host's pods.
+  public static func objectionToBGP(version: String) -> String? {
+    guard isOlder(version, "0.1.6") else { return nil }
+    return "the cluster uses BGP, which version \(version) on this host does not support: "
+      + "install version 0.1.6 or later on this host"
+  }
+
   private static func release(_ text: String) -> (major: Int, minor: Int)? {
     let numbers = text.split(byte: ".").prefix(2).compactMap { UInt16($0) }
     return numbers.count == 2 ? (Int(numbers[0]), Int(numbers[1])) : nil

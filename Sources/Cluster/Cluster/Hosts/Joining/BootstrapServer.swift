@@ -7,6 +7,7 @@ import EventLoop
 import HTTP
 import JSON
 import Linux
+import NodeNetworkCore
 import StoreClient
 import Transport
 
@@ -170,6 +171,11 @@ struct BootstrapServer: Sendable {
       ?? VersionSkew.objection(
         to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
     if let objection { throw Refusal(message: objection) }
+    if try ClusterPlan.existing(in: folder).network.bgp.isEnabled,
+      let objection = VersionSkew.objectionToBGP(version: body["version"]?.string ?? "")
+    {
+      throw Refusal(message: objection)
+    }
     return (host, grant)
   }
 
