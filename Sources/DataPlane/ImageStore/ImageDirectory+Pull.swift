@@ -77,7 +77,10 @@ extension RegistrySettings {
       throw .settings(file: path, reason: error.description)
     }
     var settings = try RegistrySettings(text ?? Bytes(), file: path)
-    settings.proxies = ProxySettings(environment: Machine.environmentValue)
+    // As in k3s, a variable with this prefix applies only to image pulls.
+    settings.proxies = ProxySettings {
+      Machine.environmentValue("CONTAINERD_" + $0) ?? Machine.environmentValue($0)
+    }
     if let cluster {
       settings.trustClusterRegistry(
         trustedFile: cluster.trustedFile, certificateFile: cluster.credentials?.certificateFile,

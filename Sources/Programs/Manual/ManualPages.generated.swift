@@ -2644,8 +2644,10 @@ HTTP_PROXY=http://ada:secret@proxy.example:3128
 NO_PROXY=.corp.example,mirror.example:5000,10.0.0.0/8
 ```
 
-A node reads the proxy environment variables only at startup. `sudo` removes these variables unless you run `sudo -E`.
-Pods do not inherit them.
+To change the variables of a running cluster, run `systemctl restart keelson`, or run `keelson up` with all of the new
+values. If no proxy variable is set, `keelson up` keeps the values of a running cluster. `sudo` removes the variables
+unless you run `sudo -E`. Pods do not inherit them. As in k3s, `CONTAINERD_HTTPS_PROXY`, `CONTAINERD_HTTP_PROXY` and
+`CONTAINERD_NO_PROXY` take precedence for image pulls.
 
 `NO_PROXY` is a comma-separated list, with the same rules as in Go and containerd. `corp.example` matches that domain
 and its subdomains, and `.corp.example` only the subdomains. An IP address or CIDR range matches only a registry that is

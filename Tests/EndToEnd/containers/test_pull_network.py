@@ -106,7 +106,7 @@ class Proxies(Case):
     def test_plain_http_is_forwarded_and_loopback_is_not(self):
         registry = self.serve()
         registry.image("app", layer := random_layer(), moods="token redirect")
-        self.assertEqual(self.pull(http_proxy=self.url), "")
+        self.assertEqual(self.pull(http_proxy="127.0.0.1:1", CONTAINERD_HTTP_PROXY=self.url), "")
         self.assertEqual(["tinyproxy" in each.headers.get("Via", "")
                           for each in registry.requests_for(layer)], [True, False])
 
@@ -239,7 +239,7 @@ echo "$RESPONSE"
 
 
 class Node(lab.Case):
-    """A node that was started with a proxy and a credential provider."""
+    """A node with a credential provider, and with a proxy that was set while the node was running."""
 
     @classmethod
     def setUpClass(cls):
@@ -259,11 +259,11 @@ class Node(lab.Case):
                            "env": [{"name": "RESPONSE", "value": json.dumps(response)}]}]}))
         cls.flags = (f"--agent-flag=image-credential-provider-config={directory}/providers.json",
                      f"--agent-flag=image-credential-provider-bin-dir={directory}")
-        os.environ["HTTP_PROXY"] = "ada:secret@" + cls.enterClassContext(tinyproxy(directory))
-        try:
-            super().setUpClass()
-        finally:
-            del os.environ["HTTP_PROXY"]
+        super().setUpClass()
+        # The second command is like one from sudo, which removes the variable.
+        proxy = {"HTTP_PROXY": "ada:secret@" + cls.enterClassContext(tinyproxy(directory))}
+        lab.run(lab.KEELSON, "up", env=cls.cluster.environment | proxy)
+        cls.cluster.up("--restart")
         Path(cls.cluster.folder, "registries.yaml").write_text(json.dumps({
             "mirrors": {"*": {"endpoint": [cls.registry.url]}},
             "disable-default-registry-endpoint": True}))

@@ -22,6 +22,8 @@ struct ClusterStart {
   var forcesNewCluster = false
   /// Whether components that are already running are restarted.
   var restarts = false
+  /// Whether a service manager runs this start, with the host's complete environment.
+  var isServiceStart = false
   /// Whether this start is part of `keelson restore`.
   var isRestoring = false
   /// The new address or roles of a host in a multi-host cluster.
@@ -170,6 +172,7 @@ struct ClusterStart {
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
     try writeFiles(of: plan)
     if let earlier { try endOutdated(from: earlier, to: plan) }
+    try updateProxyEnvironment(plan)
     try AddOnProcesses(plan: plan, folder: folder).endOutdated()
   }
 
@@ -206,6 +209,18 @@ struct ClusterStart {
     guard !outdated.isEmpty else { return }
     _ = try processes.end(outdated, grace: .seconds(5))
     steps.done("processes", "\(outdated.count) stopped, to restart with the new settings")
+  }
+
+  /// Saves the HTTP proxy variables, and restarts the components that use them if they changed.
+  private func updateProxyEnvironment(_ plan: ClusterPlan) throws {
+    let processes = try ClusterProcesses(folder: folder)
+    let isRunning = try processes.isSupervised()
+    let environment = ProxyEnvironment(directory: folder)
+    guard try environment.save(replacesAll: isServiceStart || !isRunning), isRunning, !restarts
+    else { return }
+    let users = try (plan.nodes + [Membership.keeper]).compactMap { try processes.process($0) }
+    _ = try processes.end(users, grace: .seconds(5))
+    steps.done("HTTP proxy", "restarting the node agent with the changed proxy variables")
   }
 
   func startSupervisor(_ plan: ClusterPlan) async throws {

@@ -339,7 +339,8 @@ final class Supervise {
       specification.folder = "/"
       specification.newSession = true
       // The table says all that the process needs: settings of whoever called `up` are not for it.
-      specification.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
+      specification.environment = try ProxyEnvironment(directory: folder)
+        .applied(to: Machine.environment.filter { !$0.hasPrefix("KEELSON_") })
       if let old = ProcessIdentity.read(folder.predecessor(of: name)), try old.isAlive(boot: boot) {
         specification.environment?.append("KEELSON_TAKE_OVER=\(old.pid)")
       }

@@ -1,0 +1,39 @@
+import Base
+import CommandKit
+import Linux
+
+/// The HTTP proxy variables of a host's components. They are saved in a file, because the
+/// supervisor keeps its own environment when the components restart.
+struct ProxyEnvironment {
+  let directory: ClusterDirectory
+
+  private static let names: Set<String> = Set(
+    ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap { [$0, $0.lowercased(), "CONTAINERD_" + $0] })
+
+  private var path: String { directory.run + "/proxy-environment" }
+
+  /// Saves the variables of this process, and returns whether the saved values have changed. If
+  /// none is set, the saved values are kept unless `replacesAll` is true, because `sudo` removes
+  /// the variables.
+  func save(replacesAll: Bool) throws -> Bool {
+    let own = Machine.environment.filter(Self.isProxyVariable).sorted()
+    guard replacesAll || !own.isEmpty, try own != saved() else { return false }
+    try Files.update(path, to: Bytes(own.joined(separator: "\0")))
+    return true
+  }
+
+  /// Returns an environment in which the saved variables replace all proxy variables.
+  func applied(to environment: [String]) throws(Errno) -> [String] {
+    guard let saved = try saved() else { return environment }
+    return environment.filter { !Self.isProxyVariable($0) } + saved
+  }
+
+  /// Returns nil if an earlier release started the host's components.
+  private func saved() throws(Errno) -> [String]? {
+    try Files.readIfPresent(path)?.text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)
+  }
+
+  private static func isProxyVariable(_ assignment: String) -> Bool {
+    assignment.split(atFirst: "=").map { names.contains(String($0.before)) } ?? false
+  }
+}
