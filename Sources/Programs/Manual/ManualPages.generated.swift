@@ -4999,6 +4999,9 @@ while a join token is valid. To close it earlier, delete the tokens with `keelso
 | Docker, ufw and other users of iptables or iptables-legacy | The `filter` table, in each built-in chain that drops packets by default | Rules in `DOCKER-USER`, rules from `ufw deny` and `ufw route deny`, and your other rules apply first. Only `KEELSON-SERVICES` precedes ufw's rules. |
 | firewalld | The nftables table `inet firewalld` | Keelson's rules apply before zones and policies. |
 
+Packets for node ports and host ports are forwarded after their destination has been translated, so `ufw deny PORT` does
+not block them. To block a client, use a rule such as `ufw route deny proto tcp from 192.0.2.9`.
+
 Keelson changes no configuration file, and adds nothing on a host without a firewall. If a firewall is reloaded or is
 enabled later, the cluster supervisor adds the rules again within about one second, or within 10 seconds with
 iptables-legacy. Until then, new connections can fail. `logs/supervise.log` records each update.

@@ -47,6 +47,23 @@ import Testing
       ])
   }
 
+  @Test(arguments: ["ACCEPT", "DROP"])
+  func `the jump precedes a chain that logs and drops, but not one with specific drops`(
+    policy: String
+  ) {
+    let listing = """
+      :FORWARD \(policy) [0:0]
+      -A FORWARD -j LIMITED
+      -A FORWARD -g LOGGING
+      -A LIMITED -m limit --limit 9/sec -j RETURN
+      -A LIMITED -j DROP
+      -A LOGGING -m limit --limit 2/min -j LOG --log-prefix "dropped: "
+      -A LOGGING -j FINAL
+      -A FINAL -j REJECT
+      """
+    #expect(script(listing, rules).suffix(2) == ["-I FORWARD 2 -j KEELSON-FORWARD", "COMMIT"])
+  }
+
   @Test func `only external frontends are opened, before the chains of ufw`() {
     let listing = """
       :INPUT DROP [0:0]

@@ -5,13 +5,16 @@ public struct IPTablesListing: Sendable {
   private let family: IPFamily
   private var chains: [String: [Rule]] = [:]
   private var chainsWithDropPolicy: Set<String> = []
+  /// The targets that drop every packet that they do not accept.
+  private var droppingTargets: Set<String> = ["DROP", "REJECT"]
 
   private struct Rule: Sendable {
     let text: String
-    /// The target of a rule that matches every packet; nil for any other rule.
-    let unconditionalTarget: String?
+    let target: String?
+    /// Whether the rule matches every packet.
+    let isUnconditional: Bool
 
-    var dropsEverything: Bool { unconditionalTarget == "DROP" || unconditionalTarget == "REJECT" }
+    var unconditionalTarget: String? { isUnconditional ? target : nil }
 
     /// Keelson's chain, if this is one of Keelson's jumps.
     var jump: FirewallChain? { text.removingPrefix("-j ").flatMap(FirewallChain.init(rawValue:)) }
@@ -20,7 +23,9 @@ public struct IPTablesListing: Sendable {
       self.text = text
       var words = Self.words(in: text)[...]
       if words.starts(with: ["-m", "comment", "--comment"]) { words = words.dropFirst(4) }
-      unconditionalTarget = words.first == "-j" ? words.dropFirst().first : nil
+      let jump = words.drop { $0 != "-j" && $0 != "-g" }
+      target = jump.dropFirst().first
+      isUnconditional = jump.count == words.count
     }
 
     /// Splits at spaces outside double quotes.
@@ -46,6 +51,19 @@ public struct IPTablesListing: Sendable {
         if words[1] == "DROP" { chainsWithDropPolicy.insert(name) }
       }
     }
+    // The kernel nests at most 16 chains.
+    for _ in 0..<16 { droppingTargets.formUnion(chains.keys.filter(isDefaultDrop)) }
+  }
+
+  /// Whether a chain only logs or accepts packets before it drops the rest. A chain with specific
+  /// drop rules does not count, because Keelson's rules must not precede those.
+  private func isDefaultDrop(_ chain: String) -> Bool {
+    let first = chains[chain]?.first { !["LOG", "NFLOG", "ACCEPT"].contains($0.target ?? "LOG") }
+    return chain != "DOCKER-USER" && first.map(dropsEverything) == true
+  }
+
+  private func dropsEverything(_ rule: Rule) -> Bool {
+    rule.unconditionalTarget.map(droppingTargets.contains) ?? false
   }
 
   /// Plans the change. Built-in chains that accept packets by default get no rules.
@@ -85,7 +103,7 @@ public struct IPTablesListing: Sendable {
   }
 
   private func dropsByDefault(_ hook: String) -> Bool {
-    chainsWithDropPolicy.contains(hook) || chains[hook]?.contains(where: \.dropsEverything) == true
+    chainsWithDropPolicy.contains(hook) || chains[hook]?.contains(where: dropsEverything) == true
   }
 
   /// Places each jump as late as possible, so that the administrator's own rules, such as those in
@@ -94,7 +112,7 @@ public struct IPTablesListing: Sendable {
     let present = chains[hook] ?? []
     var wanted = present.filter { $0.jump == nil }
     for chain in used {
-      let position = wanted.firstIndex { Self.mustFollow($0, chain) } ?? wanted.count
+      let position = wanted.firstIndex { mustFollow($0, chain) } ?? wanted.count
       wanted.insert(Rule("-j \(chain.rawValue)"), at: position)
     }
     guard wanted.map(\.text) != present.map(\.text) else { return [] }
@@ -103,10 +121,10 @@ public struct IPTablesListing: Sendable {
   }
 
   /// Whether a rule would drop the packets that the chain accepts, or log them as blocked.
-  private static func mustFollow(_ rule: Rule, _ chain: FirewallChain) -> Bool {
+  private func mustFollow(_ rule: Rule, _ chain: FirewallChain) -> Bool {
     // ufw-before-input drops packets for a load balancer address, because it is not local.
     let prefixes = chain == .services ? ["ufw-", "ufw6-"] : ["ufw-after-", "ufw6-after-"]
-    return rule.dropsEverything
+    return dropsEverything(rule)
       || prefixes.contains { rule.unconditionalTarget?.hasPrefix(bytes: $0) == true }
   }
 }
