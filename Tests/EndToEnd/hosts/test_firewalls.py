@@ -158,6 +158,11 @@ class SingleHost(Case):
         self.assertIn("added to iptables", host.run("keelson doctor"))
         host.run("nft 'table ip own { chain input { type filter hook input priority 0; udp dport 53 drop; }; }'")
         self.assertIn("cannot reach the cluster DNS server", host.fails("keelson doctor >&2"))
+        host.run("nft 'table inet own { chain forward { type filter hook forward priority 0; policy drop; }; }'")
+        host.run("echo 'mirror: {}' > /var/lib/keelson/registries.yaml")
+        self.assertRegex(host.fails("keelson doctor >&2"),
+                         r"(?s)WARN +nftables +the chain 'inet own forward'.*FAIL +registries .*mirror.*"
+                         r"FAIL +pod network .*by default: inet own forward;")
         host.run("keelson down")
         self.assertIn("the cluster supervisor is not running", host.fails("keelson doctor >&2"))
 

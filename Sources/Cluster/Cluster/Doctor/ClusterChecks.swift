@@ -25,7 +25,9 @@ struct ClusterChecks {
     await report.check("hosts") { try hosts() }
     await report.check("pod network") {
       let check = PodNetworkCheck(plan: plan, directory: directory, loop: loop)
-      return try await check.run(timeout: .seconds(5)).map { [.passed($0)] } ?? []
+      guard let result = try await check.run(timeout: .seconds(5)) else { return [] }
+      guard plan.nodeSettings.usesCNIPlugins else { return [.passed(result)] }
+      return [.warning(result, fix: "test connections between your pods with 'keelson net check'")]
     }
   }
 

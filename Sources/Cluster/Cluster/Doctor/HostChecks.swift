@@ -16,6 +16,22 @@ struct HostChecks {
     await report.check("disk") { try disk() }
     await report.check("ports") { try ports() }
     await report.check("firewall") { try firewall() }
+    await report.check("nftables") { try unmanagedChains() }
+    await report.check("registries") { try registries() }
+  }
+
+  private func unmanagedChains() throws -> [CheckResult] {
+    guard Machine.userID == 0 else { return [] }
+    return try NFTablesReader.unmanagedDropChains().map {
+      .warning(
+        "the chain '\($0)' drops packets by default, and Keelson adds no rules to it",
+        fix: "make sure that it accepts the cluster's traffic; see 'keelson help firewalls'")
+    }
+  }
+
+  private func registries() throws -> [CheckResult] {
+    guard let problem = directory.registriesProblem else { return [] }
+    return [.failed(problem, fix: "fix the file; until then, every image pull fails")]
   }
 
   private func containers() throws -> [CheckResult] {

@@ -48,6 +48,26 @@ enum NFTablesReader {
     return version
   }
 
+  /// Returns the chains whose policy is `drop`, except in the tables that Keelson adds rules to.
+  /// Each is named as in `nft list chain`.
+  static func unmanagedDropChains() throws(Errno) -> [String] {
+    guard generation() != nil else { return [] }
+    var kernel = try NetlinkSocket(.netfilter)
+    var names: [String] = []
+    for (family, number): (String, UInt8) in [("inet", 1), ("ip", 2), ("ip6", 10)] {
+      let request = NetlinkMessage(
+        type: getChain, flags: .dump, header: Bytes([number, 0, 0, 0]), [])
+      names += try kernel.dump(request, despiteChanges: true) { message -> String? in
+        guard try field(5, of: message)?.value == Bytes([0, 0, 0, 0]),
+          let table = try field(1, of: message)?.text, let chain = try field(3, of: message)?.text,
+          family == "inet" || table != "filter" || !FirewallChain.hooks.contains(chain)
+        else { return nil }
+        return "\(family) \(table) \(chain)"
+      }
+    }
+    return names
+  }
+
   /// Returns the node ports and external addresses of the host's proxy if it uses IPVS. The IPVS
   /// table is not used, because it also lists the services of other programs.
   static func ipvsFrontends(_ family: IPFamily) throws(Errno) -> [ClusterTraffic.Frontend] {

@@ -42,6 +42,9 @@ struct ClusterStart {
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
     try await HostChangeRunner(start: self).run()
+    if let problem = folder.registriesProblem {
+      complain("Warning: every image pull will fail: \(problem)")
+    }
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
     try await prepareCertificates(plan, isNew: earlier == nil)

@@ -147,6 +147,13 @@ struct PodNetworkCheck {
       return "run 'keelson up --firewall-rules on', or allow the cluster's traffic in the host "
         + "firewall as described in 'keelson help firewalls'"
     }
+    if case .success(let chains) = Result(catching: NFTablesReader.unmanagedDropChains),
+      !chains.isEmpty
+    {
+      return
+        "accept the cluster's traffic in these nftables chains, which drop packets by default: "
+        + chains.joined(separator: ", ") + "; see 'keelson help firewalls'"
+    }
     let place = plan.membership == nil ? "" : " on this host and on the control plane hosts"
     return "look for firewall rules that drop the packets with 'nft list ruleset' and "
       + "'iptables-save'\(place), and see 'keelson help firewalls'"
