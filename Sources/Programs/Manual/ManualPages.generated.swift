@@ -2561,8 +2561,9 @@ When you build or load an image, use a tag other than `latest`. With `latest`, t
 
 ## Registry mirrors and credentials
 
-The file `registries.yaml` in the cluster directory uses the same format as in k3s, and is read on every pull. To send the
-file to all nodes of a multi-host cluster, see `keelson help host-changes`. This example shows all supported keys; any other key is reported as an error.
+The file `registries.yaml` in the cluster directory uses the same format as `/etc/rancher/k3s/registries.yaml` in k3s,
+and is read on every pull. An unknown key makes every pull fail, and `keelson up` and `keelson doctor` report it. To send
+the file to all nodes of a multi-host cluster, see `keelson help host-changes`.
 
 ```yaml
 mirrors:

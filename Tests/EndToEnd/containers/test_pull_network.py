@@ -219,9 +219,9 @@ class Settings(Case):
             mirrors:
               docker.io:
                 endpoint: ["{registry.address}"]
-                rewrite: {{"^library/(.*)": "hub/team/$1"}}
+                rewrite: {{"^library/(.*)": "/hub//team/$1"}}
             configs:
-              other.test: {{auth: {{username: ada, password: 123456}}}}
+              other.test: {{auth: {{username: ada, password: 123456, email: ada@other.test}}}}
             auths:
               {registry.address}: {{identity_token: {IDENTITY_TOKEN}}}
             disable-default-registry-endpoint: true

@@ -102,8 +102,9 @@ public struct RegistrySettings: Sendable {
   func path(of name: ImageReference, at endpoint: RegistryEndpoint) -> String {
     let mirror = mirror(of: name.registry)
     guard mirror.urls.contains(endpoint.url) else { return name.path }
-    return mirror.rewrites.map { $0.pattern.replacingMatches(in: name.path, with: $0.template) }
-      .first { $0 != name.path } ?? name.path
+    let path = mirror.rewrites.map { $0.pattern.replacingMatches(in: name.path, with: $0.template) }
+      .first { $0 != name.path }
+    return path?.split(byte: "/").filter { !$0.isEmpty }.joined(separator: "/") ?? name.path
   }
 
   private func mirror(of registry: String) -> Mirror {
@@ -183,7 +184,9 @@ extension RegistrySettings {
   }
 
   private static func readCredential(_ auth: Setting) throws(SettingError) -> RegistryCredential? {
-    try auth.allow("username", "password", "auth", "identity_token", "identitytoken", "token")
+    // Entries that are copied from Docker's configuration can have an email, which is unused.
+    try auth.allow(
+      "username", "password", "auth", "identity_token", "identitytoken", "token", "email")
     // Templates often leave all fields empty.
     if auth.names.allSatisfy({ !auth[$0].isPresent || auth[$0].value == "" }) { return nil }
     return try auth.read(
