@@ -8441,6 +8441,8 @@ IP=$(kubectl get node n1 -o jsonpath='{.status.addresses[?(@.type=="InternalIP")
 curl --cacert ca.crt -H "Authorization: Bearer $(kubectl create token scraper)" https://$IP:10250/metrics/cadvisor
 ```
 
+The node agent listens on the node's IP and on 127.0.0.1. It does not serve the kubelet's health port 10248.
+
 In a single-host cluster, a node agent selects a free port if port 10250 is in use. If several nodes share an IP
 address, only the first node uses port 10250. The Node's `status.daemonEndpoints.kubeletEndpoint.Port` always has the
 actual port.

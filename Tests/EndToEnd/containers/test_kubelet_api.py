@@ -129,6 +129,19 @@ class KubeletAPI(AgentCase):
         self.assertEqual({target["scrapeUrl"] for target in api("targets")["activeTargets"]},
                          {f"https://{self.agent[0]}:10250{path}" for path in paths})
 
+    def test_the_port_is_also_on_loopback_and_requires_a_token_there(self):
+        tls = ssl.create_default_context(cadata=self.get("kube-root-ca.crt", "configmaps")["data"]["ca.crt"])
+        tls.check_hostname = False
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.agent[1], context=tls)) as connection:
+            connection.request("GET", "/pods")
+            self.assertEqual(connection.getresponse().status, 401)
+
+    def test_the_node_proxy_accepts_a_scheme_and_the_kubelet_port(self):
+        for name in "n1:10250", "https:n1:10250":
+            self.assertEqual(self.cluster.call("GET", f"/api/v1/nodes/{name}/proxy/pods")["kind"], "PodList")
+        with self.assertRaisesRegex(Exception, "only the kubelet API"):
+            self.cluster.call("GET", "/api/v1/nodes/n1:9100/proxy/metrics")
+
     def test_missing_and_invalid_tokens_are_rejected(self):
         secret = self.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "owner"}})
         revoked = self.token("admin", boundObjectRef={

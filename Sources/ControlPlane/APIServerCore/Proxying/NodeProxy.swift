@@ -1,3 +1,4 @@
+import Base
 import HTTP
 
 /// Forwards `GET /api/v1/nodes/<node>/proxy/<path>` to the node agent, for read-only endpoints.
@@ -23,10 +24,15 @@ enum NodeProxy {
     if isLog, let query = exchange.info.target["query"] {
       path += "?query=" + PercentEncoding.encoded(query)
     }
-    let (address, port) = try PodLocation.agent(
-      of: asked.name, for: "the kubelet API", in: serving.view)
+    // The name can be NODE, NODE:PORT or https:NODE:PORT.
+    var parts = asked.name.split(byte: ":").map(String.init)
+    if parts.count == 3, parts[0] == "https" { parts.removeFirst() }
+    let node = parts.count == 2 ? parts[0] : asked.name
+    let (address, port) = try PodLocation.agent(of: node, for: "the kubelet API", in: serving.view)
+    guard parts.count != 2 || ["", "10250", "\(port)"].contains(parts[1]) else {
+      throw .badRequest("a node's proxy can reach only the kubelet API, on port \(port)")
+    }
     return .forward(
-      AgentRequest(
-        node: asked.name, address: address, port: port, method: "GET", target: "/\(path)"))
+      AgentRequest(node: node, address: address, port: port, method: "GET", target: "/\(path)"))
   }
 }

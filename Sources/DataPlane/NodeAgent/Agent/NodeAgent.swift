@@ -216,7 +216,7 @@ public final class NodeAgent {
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try AgentPort(
         wanted, agent: configuration, places: places, pages: pages,
-        apiServer: supplier.apiServer, loop: loop, logger: logger.named("logs"))
+        apiServer: supplier.apiServer, loop: loop, logger: logger.named("kubelet-api"))
       agentPort = port
       logger.info("serving container logs and streams", ["address": port.address])
     } catch {

@@ -42,7 +42,16 @@ extension HTTPServer {
   func listen(as port: AgentPortConfiguration, logger: Logger) throws(Errno) -> SocketAddress {
     let settings = ChannelSettings(tls: port.tls, workers: try WorkerPool(threads: 1))
     do {
-      return try listen(on: port.address, settings: settings)
+      let address = try listen(on: port.address, settings: settings)
+      if port.address.host != .loopbackV4 {
+        // Agents in the host's network, such as Fluent Bit, connect to the kubelet on loopback.
+        do throws(Errno) {
+          _ = try listen(on: SocketAddress(.loopbackV4, port: address.port), settings: settings)
+        } catch {
+          logger.info("not serving the kubelet API on 127.0.0.1", ["error": error])
+        }
+      }
+      return address
     } catch {
       guard error == .addressInUse, port.allowsOtherPort else { throw error }
     }
