@@ -4856,6 +4856,9 @@ Services and network policies require it. The node agent enables the sysctl `bri
   {"type": "keelson", "mode": "arp-suppression"}]}
 ```
 
+For pods to reach addresses outside the cluster, add a masquerading rule or the option `ipMasq` (see its effect above).
+For host ports, add the plugin `portmap`.
+
 A bridge sends every ARP request to every pod. With `arp-suppression`, a pod receives only the requests for its own IP,
 and the gratuitous ARP requests of other pods on the bridge.
 

@@ -47,6 +47,7 @@ struct ClusterStart {
     }
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
+    if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
     try await prepareCertificates(plan, isNew: earlier == nil)
     // After a change of roles, a running supervisor would start the member before it is added.
     let hasChanged = (plan.membership?.host.generation ?? 0) > 0
@@ -212,6 +213,17 @@ struct ClusterStart {
     guard !outdated.isEmpty else { return }
     _ = try processes.end(outdated, grace: .seconds(5))
     steps.done("processes", "\(outdated.count) stopped, to restart with the new settings")
+  }
+
+  /// As in the kubelet, these flags apply only when a Node is created.
+  private func warnAboutRegistrationFlags(from earlier: ClusterPlan, to plan: ClusterPlan) {
+    let added = plan.nodeSettings.agentFlags.filter {
+      !earlier.nodeSettings.agentFlags.contains($0)
+    }
+    for (flag, verb) in [("--node-labels", "label"), ("--register-with-taints", "taint")]
+    where added.contains(where: { $0.hasPrefix(bytes: flag + "=") }) {
+      complain("Warning: \(flag) does not change an existing Node; use 'kubectl \(verb) node'")
+    }
   }
 
   /// Saves the HTTP proxy variables, and restarts the components that use them if they changed.

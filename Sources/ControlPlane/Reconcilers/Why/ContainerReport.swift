@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -63,6 +64,8 @@ struct ContainerReport {
   var remedy: String {
     switch exit?["reason"]?.string {
     case "OOMKilled": "give it more memory"
+    case "StartError" where exit?["message"]?.string?.contains(bytes: "cgroup") == true:
+      "check that the pod's container runtime supports the node's cgroups"
     case "StartError": "correct its command"
     case _ where exit?["exitCode"]?.int64 == 0: "use a Job for a task that runs to completion"
     default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
