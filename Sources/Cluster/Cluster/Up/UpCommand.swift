@@ -43,7 +43,8 @@ extension Command {
         let start = ClusterStart(
           folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
-          restarts: values.boolean("restart"), change: try HostChangeOptions(values))
+          restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
+          change: try HostChangeOptions(values))
         let users =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
         try users?.check()
