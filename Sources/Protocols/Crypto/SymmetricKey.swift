@@ -22,6 +22,18 @@ public struct SymmetricKey: Sendable {
     self.secret = secret.array
   }
 
+  /// Derives a key from a passphrase with PBKDF2-HMAC-SHA256 (RFC 8018, section 5.2).
+  public init(passphrase: Bytes, salt: Bytes, iterations: UInt32) {
+    var key = [UInt8](repeating: 0, count: Self.byteCount)
+    let characters = passphrase.array.map { CChar(truncatingIfNeeded: $0) }
+    // Safety: each array is borrowed for the call, and its count is given with it.
+    let result = unsafe PKCS5_PBKDF2_HMAC(
+      characters, Int32(clamping: characters.count), salt.array, Int32(clamping: salt.count),
+      Int32(clamping: max(1, iterations)), EVP_sha256(), Int32(Self.byteCount), &key)
+    precondition(result == 1, "OpenSSL lacks PBKDF2")
+    secret = key
+  }
+
   /// Tells keys apart, and gives nothing of this one away.
   public var fingerprint: UInt64 {
     derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }

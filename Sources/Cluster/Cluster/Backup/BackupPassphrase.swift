@@ -37,30 +37,8 @@ struct BackupPassphrase: Sendable {
     self.secret = Bytes(secret)
   }
 
-  /// Derives the key with PBKDF2-HMAC-SHA256 (RFC 8018, section 5.2). The key is one block long.
   func key(_ parameters: BackupKeyParameters) -> SymmetricKey {
-    let short = (secret.count > 64 ? Digest.hash(secret, .sha256) : secret).array
-    let padded = short + [UInt8](repeating: 0, count: 64 - short.count)
-    let (inner, outer) = (Bytes(padded.map { $0 ^ 0x36 }), Bytes(padded.map { $0 ^ 0x5C }))
-    func hash(_ pad: Bytes, _ message: Bytes) -> Bytes {
-      let digest = Digest(.sha256)
-      digest.update(pad)
-      digest.update(message)
-      return digest.finish()
-    }
-    var block = Bytes(parameters.salt.array + [0, 0, 0, 1])
-    var key = [UInt8](repeating: 0, count: SymmetricKey.byteCount)
-    for _ in 0..<parameters.iterations {
-      block = hash(outer, hash(inner, block))
-      // This target is not optimized, and a loop over a range would take most of the time.
-      var offset = 0
-      while offset < 32 {
-        key[offset] ^= block[offset]
-        offset += 1
-      }
-    }
-    guard let key = SymmetricKey(Bytes(key)) else { preconditionFailure("SHA-256 has 32 bytes") }
-    return key
+    SymmetricKey(passphrase: secret, salt: parameters.salt, iterations: parameters.iterations)
   }
 }
 
