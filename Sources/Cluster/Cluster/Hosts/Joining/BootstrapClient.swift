@@ -205,7 +205,7 @@ struct BootstrapClient {
       )
     }
     let answer = try? JSONValue(parsing: response.body)
-    if response.status == .notFound {
+    if response.status == .notFound, answer?["error"] == "this port serves only keelson join" {
       throw CommandError(
         "the control plane host \(host) does not support the request \(call.path): "
           + "upgrade that host first")
@@ -213,7 +213,9 @@ struct BootstrapClient {
     guard response.status == .ok, let answer else {
       throw CommandError(
         "the request to the control plane host \(host) failed: "
-          + (answer?["error"]?.string ?? "HTTP status \(response.status.rawValue)"))
+          + (answer?["error"]?.string ?? "HTTP status \(response.status.rawValue)"),
+        advice: response.status == .notFound ? "check that the address is a control plane host" : ""
+      )
     }
     return answer
   }
