@@ -16,11 +16,6 @@ struct ClusterRestore {
   let steps: Steps
   /// Whether volumes are restored afterward, which requires a node on this host.
   var requiresNode = false
-  /// The disk space that `restoreEntries` needs in the cluster directory.
-  var extraBytes: UInt64 = 0
-  /// Restores further entries with `BackupArchive.read`. It runs while the cluster is stopped and
-  /// after `cluster.json` is in place. It runs again if the restore is interrupted and repeated.
-  var restoreEntries: (BackupArchive, ClusterPlan) async throws -> Void = { _, _ in }
 
   /// Returns after the cluster is ready.
   func run() async throws -> RestoreTarget {
@@ -50,7 +45,7 @@ struct ClusterRestore {
       archive: archive, plan: target.plan, directory: directory, steps: steps)
     observed.isMultiHost = target.hosts != nil
     observed.respondingHosts = try await respondingHosts(of: target, isNewHost: observed.isNewHost)
-    observed.requiredBytes = store.requiredBytes + extraBytes
+    observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
     let planned = try RestorePlan.steps(for: observed)
@@ -83,7 +78,6 @@ struct ClusterRestore {
       try RestoredFiles(archive: archive, target: target, directory: directory, steps: steps)
         .install()
     case .replaceStore: try store.replace()
-    case .restoreExtraEntries: try await restoreEntries(archive, target.plan)
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
         .run()

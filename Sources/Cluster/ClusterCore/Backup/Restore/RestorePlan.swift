@@ -36,7 +36,6 @@ public enum RestoreStep: Hashable, Sendable {
   case installFiles
   /// Moves the members' current data aside, and the new data into its place.
   case replaceStore
-  case restoreExtraEntries
   /// Rewrites the host list while no other host can reach the store.
   case updateHosts
   case startCluster
@@ -70,7 +69,7 @@ public enum RestorePlan {
     var steps: [RestoreStep] = hasCluster && !isRepeated && !observed.isConfirmed ? [.confirm] : []
     steps.append(.prepareStore)
     if hasCluster { steps.append(.stopCluster) }
-    steps += [.writeJournal(started), .installFiles, .replaceStore, .restoreExtraEntries]
+    steps += [.writeJournal(started), .installFiles, .replaceStore]
     if observed.isMultiHost { steps.append(.updateHosts) }
     return steps + [.writeJournal(installed), .startCluster, .removeJournal]
   }
