@@ -116,7 +116,7 @@ struct HostCheck {
       found.append(
         finding(
           .addressChanged, "\(host.name) no longer has its address \(host.address)",
-          fix: "restore the address, or see 'keelson help hosts' to change the host's address"))
+          fix: "restore the address, or run 'keelson up --address NEW_ADDRESS' on that host"))
     }
     if report.registration == .removed {
       found.append(

@@ -79,10 +79,8 @@ extension BackupSettings {
 }
 
 extension ClusterPlan {
-  var backupHost: String { membership?.host.name ?? BackupRecord.singleHost }
-
   func backupSeries(_ kind: BackupSeries.Kind) -> BackupSeries {
     let id = Hex.encode(Digest.hash(Bytes(token), .sha256).prefix(4))
-    return BackupSeries(kind, host: backupHost, clusterID: id)
+    return BackupSeries(kind, host: hostName, clusterID: id)
   }
 }

@@ -51,10 +51,10 @@ struct ScheduledBackup {
   /// The state of this host, which a damaged or missing file resets.
   func savedSchedule() -> BackupSchedule {
     let saved = BackupSchedule(try? JSONValue(parsing: Files.read(stateFile)))
-    if let saved, saved.record.host == plan.backupHost { return saved }
+    if let saved, saved.record.host == plan.hostName { return saved }
     let interval = BackupSettings().interval
     return BackupSchedule(
-      BackupRecord(host: plan.backupHost, interval: interval, since: Machine.wallTime()))
+      BackupRecord(host: plan.hostName, interval: interval, since: Machine.wallTime()))
   }
 
   private func attempt(
