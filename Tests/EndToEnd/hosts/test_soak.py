@@ -26,8 +26,8 @@ from machines import Machine
 
 SECONDS = int(os.environ.get("KEELSON_SOAK_SECONDS", "240"))
 SEED = int(os.environ.get("KEELSON_SOAK_SEED", "1"))
-# The write-ahead log grows by 16 MiB at a time, so the slack for disk must exceed one such step.
-SLACK = {"memory": 8 << 20, "descriptors": 5, "disk": 24 << 20, "mounts": 10, "links": 3}
+# The write-ahead log grows by 16 MiB at a time, so the slack for disk is one such step.
+SLACK = {"memory": 8 << 20, "descriptors": 5, "disk": 16 << 20, "mounts": 10, "links": 3}
 KEYS = 200
 
 
