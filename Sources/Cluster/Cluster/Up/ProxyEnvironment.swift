@@ -30,7 +30,8 @@ struct ProxyEnvironment {
 
   /// Returns nil if an earlier release started the host's components.
   private func saved() throws(Errno) -> [String]? {
-    try Files.readIfPresent(path)?.text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)
+    guard Files.exists(path) else { return nil }
+    return try Files.read(path).text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)
   }
 
   private static func isProxyVariable(_ assignment: String) -> Bool {
