@@ -85,7 +85,7 @@ struct MonitorFlags {
     do {
       return try StatusProgram(directory: directory).inBackground(format: "prometheus")
     } catch {
-      throw BadFlag("--cluster-dir: cannot create a worker thread: \(error)")
+      throw BadFlag("cannot create a worker thread: \(error)")
     }
   }
 

@@ -96,7 +96,7 @@ struct RestoreTarget {
     let required: HostRoles = [.store, .controlPlane]
     let roles = values.isGiven("roles") ? try values.roles() : previous.roles.union(required)
     guard roles.isSuperset(of: required) else {
-      throw BadFlag("--roles: the restored host must have the roles store and control-plane")
+      throw BadFlag("--roles: must include both \"store\" and \"control-plane\" for a restore")
     }
     guard isPresent else {
       var flags = FlagSet(command: "")

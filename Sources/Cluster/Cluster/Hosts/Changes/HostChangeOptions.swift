@@ -17,7 +17,8 @@ struct HostChangeOptions {
         + "of store, control-plane and node")
     flags.declare(
       "token", .text,
-      help: "join token that allows the new --roles, or - to read it from standard input; not "
+      help: "join token that authorizes a change of this host's roles (see --roles), or - to "
+        + "read the token from standard input; not "
         + "needed on a control plane host")
   }
 

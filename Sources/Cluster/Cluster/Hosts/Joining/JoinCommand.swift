@@ -16,7 +16,7 @@ extension Command {
       "agent-flag", .repeated,
       help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
         + "the cluster's agent flag of the same name")
-    flags.declareFirewallRules(default: "as on the control plane host")
+    flags.declareFirewallRules(default: "is the control plane host's setting")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
