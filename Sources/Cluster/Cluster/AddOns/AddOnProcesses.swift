@@ -51,5 +51,6 @@ struct AddOnProcesses {
     let processes = try ClusterProcesses(folder: folder)
     _ = try processes.end([try processes.process(name)].compactMap(\.self), grace: Self.grace)
     try Files.removeTree(folder.identity(of: name))
+    try CrashCount(of: name, in: folder).remove()
   }
 }

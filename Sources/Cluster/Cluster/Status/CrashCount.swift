@@ -26,6 +26,8 @@ struct CrashCount {
     try? Files.replace(path, with: Bytes("\(value + 1) \(now)"))
   }
 
+  func remove() throws(Errno) { try Files.removeTree(path) }
+
   var value: Int64 {
     let numbers = ((try? Files.read(path).text) ?? "").split(byte: " ").compactMap { UInt32($0) }
     guard numbers.count == 2, (0..<Self.resetSeconds).contains(now - Int64(numbers[1])) else {
