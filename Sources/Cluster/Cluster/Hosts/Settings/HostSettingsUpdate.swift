@@ -39,6 +39,8 @@ struct HostSettingsUpdate {
           applied.settings.compare(with: values, inherited: applied.inherited).overrides
       } else if rollout.mayStart(host) {
         attempt = try await apply(updating: &report)
+        // The records were out of date. Saving their report could overwrite this host's failure.
+        if attempt == nil { return nil }
       }
     }
     if report != stored || attempt != nil || rollout.state(of: host) == .applying {
