@@ -7683,8 +7683,8 @@ cluster and prints the remaining steps. If it is interrupted, run it again; `kee
 4. Run `systemctl enable --now keelson` on the new host. To add control plane hosts, run
    `keelson token create --roles all`.
 
-The new host becomes the only store and control plane host. The old ones are removed with their Nodes, so replacements
-can use their names and addresses. Their PersistentVolumes are kept. If an old one has survived, run
+The new host becomes the only store and control plane host. The old ones are removed with their Nodes and pods, so
+replacements can use their names and addresses. Their PersistentVolumes are kept. If an old one has survived, run
 `keelson reset --force` on it, which keeps its volumes, and join it again under the same name.
 
 Existing kubeconfigs and service account tokens stay valid. The API virtual IP is kept if it is in the new host's
@@ -8236,7 +8236,6 @@ object does not exist. To inspect a pod that was already deleted, see `keelson h
 | Node | Heartbeats, readiness, and disk, memory or PID pressure |
 | Ingress | Its IngressClass, the nodes that serve it, its Secrets and its Services |
 | NetworkPolicy | Whether all nodes enforce it, and how many pods it selects |
-| Node | Its heartbeat and its `Ready` condition |
 | Any terminating object, including a namespace | Remaining contents, objects that still use it, and the controller of each finalizer |
 
 `keelson why` can also report that the scheduler or controller manager has stopped, or that a host's clock is wrong.
@@ -9859,7 +9858,7 @@ If the registry pod is killed, completed pushes are preserved, but you must repe
 pod starts, it repairs any partially written files.
 
 The registry pod starts without an image pull, because the add-on builds the pod's image on the host where the pod runs.
-This image is never garbage-collected. To rebuild this image from the host's current packages, run
+This image is never garbage-collected. To rebuild this image from the programs installed on the host, run
 `keelson addon enable registry` again.
 
 ## Limits

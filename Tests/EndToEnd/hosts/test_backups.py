@@ -197,6 +197,7 @@ class MultiHost(Case):
         sql(c1, "create table rows as select generate_series(1, 10000) as id")
         token = c1.kubectl("create", "token", "default").strip()
         kubeconfig = shutil.copy(c1.disk / "kubeconfig", c1.folder)
+        c1.kubectl("create", "-f-", input=json.dumps(lab.pod("lost", "sleep 3600", nodeName="c3")))
         c2.run("keelson backup /backup.tar")
         archive = read(c2, "/backup.tar")
         sql(c1, "insert into rows select generate_series(10001, 20000)")
@@ -211,6 +212,7 @@ class MultiHost(Case):
         print(f"restored in {time.monotonic() - begun:.1f} s, ", end="", flush=True)
         self.assertLess(time.monotonic() - begun, 60)
         self.assertIn(f"keelson up --server {new.address}", output)
+        self.assertEqual(new.kubectl("get", "pods", "-oname").split(), ["pod/db"])
         for node in n1, n2:
             node.run(f"keelson up --server {new.address}")
         self.await_ready(new, [new, n1, n2])

@@ -2,7 +2,9 @@ import Base
 import ClusterCore
 import CommandKit
 import EventLoop
+import JSON
 import Linux
+import Objects
 import StoreClient
 
 /// Writes the host list of a restored multi-host cluster to its store.
@@ -23,6 +25,7 @@ struct HostListRestore {
     let store = HostStore(try access.client())
     try await store.closing {
       try await updateHosts(in: store)
+      try await deleteOrphanedPods(in: store)
       try await updateAuthorities(in: store)
     }
     let processes = try ClusterProcesses(folder: directory)
@@ -64,6 +67,19 @@ struct HostListRestore {
       "hosts",
       "\(hosts.own.name) runs the only store member"
         + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
+  }
+
+  /// Deletes the pods of Nodes that no longer exist. Until the pod garbage collector did that, they
+  /// would appear to be running and would stay in their Services.
+  private func deleteOrphanedPods(in store: HostStore) async throws {
+    let access = ObjectAccess(client: store.client)
+    let nodes = Set(try await access.list(.node, in: nil).objects.map(\.meta.name))
+    let orphans = try await access.list(.pod, in: nil).objects.filter { pod in
+      let node = pod.json["spec"]?["nodeName"]?.string ?? ""
+      return !node.isEmpty && !nodes.contains(node)
+    }
+    for pod in orphans { try await access.forceDelete(pod: pod) }
+    if !orphans.isEmpty { start.steps.done("pods", "deleted \(orphans.count) on removed Nodes") }
   }
 
   /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.

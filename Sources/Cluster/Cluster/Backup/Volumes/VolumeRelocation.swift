@@ -75,15 +75,7 @@ struct VolumeRelocation {
         "Warning: the pod \(name) is assigned to a lost node and has no controller; "
           + "delete it with 'kubectl delete --force', and create it again")
     }
-    let key = ObjectKey(.pod, namespace: pod.meta.namespace, name: pod.meta.name)
-    while case let view = try await access.view(of: [key]), let current = view[key],
-      current.meta.uid == pod.meta.uid
-    {
-      var context = ObjectAccess.context()
-      let transaction = try access.registry.transaction(
-        for: Step([.delete(current, DeleteOptions(graceSeconds: 0))]), in: view, context: &context)
-      if try await access.commit(transaction) { break }
-    }
+    try await access.forceDelete(pod: pod)
     steps.done("pod", "deleted \(name), so that its controller replaces it on \(node)")
   }
 }
