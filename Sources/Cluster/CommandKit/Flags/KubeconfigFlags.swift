@@ -34,6 +34,11 @@ extension FlagValues {
       let users = try userKubeconfigPath()
       if isChosen || Files.exists(users) { return users }
     }
+    if Files.exists(try ClusterDirectory(clusterPath(self)).clusterFile) {
+      throw CommandError(
+        "this host has no kubeconfig, because it does not run an API server",
+        advice: "run the command on a control plane host, or use --kubeconfig")
+    }
     throw CommandError(
       "no cluster in \(clusterPath(self)), and no kubeconfig was found",
       advice: "start a cluster with 'keelson up', or select one with --kubeconfig")
