@@ -89,5 +89,7 @@ class WireGuardWithBridge(Encrypted, test_pairs.Chain, lab.Case):
 
 
 if __name__ == "__main__":
+    # Loading the ipip module adds the device tunl0 to every namespace, and nothing can remove it.
+    lab.run("unshare", "--net", "ip", "link", "add", "first", "type", "ipip", "local", "192.0.2.1")
     tests = [f"pairs_on_overlays.{name}" for name in sys.argv[1:] or ["IPIP", "WireGuard", "WireGuardWithBridge"]]
     sys.exit(lab.main(tests, str(three_nodes.HERE), contextlib.nullcontext))
