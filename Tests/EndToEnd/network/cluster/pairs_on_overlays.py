@@ -65,6 +65,14 @@ class WireGuardWithBridge(Encrypted, test_pairs.Chain, lab.Case):
                  "capabilities": {"ipRanges": True},
                  "ipam": {"type": "host-local", "dataDir": directory, "routes": [{"dst": "0.0.0.0/0"}]}}]
 
+    @classmethod
+    def setUpClass(cls):
+        # Services between pods on one bridge require this module.
+        lab.run("/sbin/modprobe", "br_netfilter")
+        super().setUpClass()
+        # The plugin never removes its bridge.
+        cls.addClassCleanup(cls.nodes["n1"].ip, "link delete cni0")
+
     def test_a_machine_outside_the_tunnel_cannot_reach_a_pod(self):
         outside = Place(f"{lab.SCRATCH}/outside", "10.243.0.100")
         os.mknod(outside.path)
