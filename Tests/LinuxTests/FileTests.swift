@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test func `folders are made with those above, and removed with all below`() throws {
-    try Files.makeFolders(path("x/y/z"))
+    try Files.makeFolders(path("x/y/z") + "/")
     try Files.makeFolders(path("x/y/z"))
     try Files.replace(path("x/y/file"), with: "1")
     try Files.makeLink(path("x/link"), to: "/etc")

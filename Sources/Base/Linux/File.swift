@@ -158,15 +158,18 @@ public enum Files {
     _ = try check(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
   }
 
-  /// Makes the folder and those above it; one that exists already is no error.
+  /// Creates the directory and its parents. It is no error if they exist.
   public static func makeFolders(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
     do {
       try makeFolder(path, mode: mode)
     } catch .exists {
       guard try status(path).kind == .folder else { throw .notFolder }
     } catch .notFound {
-      try makeFolders(folder(of: path), mode: mode)
-      try makeFolder(path, mode: mode)
+      let parent = folder(of: path)
+      guard parent != path else { throw .notFound }
+      try makeFolders(parent, mode: mode)
+      // The directory exists now if `path` ends in a slash, or if another process created it.
+      do { try makeFolder(path, mode: mode) } catch { guard error == .exists else { throw error } }
     }
   }
 
