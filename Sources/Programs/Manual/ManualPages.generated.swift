@@ -1131,7 +1131,7 @@ import PackageDescription
 
 let package = Package(
   name: "greeter",
-  dependencies: [.package(url: "URL/keelson.git", from: "0.1.6")],
+  dependencies: [.package(url: "URL/keelson.git", from: "0.1.7")],
   targets: [
     .executableTarget(name: "greeter", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")])
   ])
@@ -6620,9 +6620,9 @@ The output starts with the processes on this host. The cluster follows:
   Backup:      none yet
 
   HOST  STATUS           VERSION  NODE      DISK FREE  CLOCK  CERTS  CA
-  c1    OK               0.1.6    Ready     76.4 GiB   +0s    364d   3649d
-  c2    OK               0.1.6    Ready     76.4 GiB   +0s    364d   3649d
-  c3    HostUnreachable  0.1.6    NotReady  ?          ?      ?      ?
+  c1    OK               0.1.7    Ready     76.4 GiB   +0s    364d   3649d
+  c2    OK               0.1.7    Ready     76.4 GiB   +0s    364d   3649d
+  c3    HostUnreachable  0.1.7    NotReady  ?          ?      ?      ?
 
   WARNING HostUnreachable: host c3 (10.0.0.3) is unreachable: connection timed out; the store loses quorum if one more member fails
     -> start the host and check its network; if it is running, run 'keelson status' there
@@ -7539,7 +7539,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.6`.
+node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.7`.
 
 ## Version skew policy
 
