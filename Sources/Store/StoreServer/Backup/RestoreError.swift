@@ -64,7 +64,8 @@ extension RestoreError: CustomStringConvertible {
   private static func text(of error: BackupError) -> String {
     switch error {
     case .file(.notBolt):
-      "is not a Keelson or etcd snapshot. If it is compressed, decompress it first."
+      "is not a Keelson or etcd snapshot. If it is compressed, decompress it first. To restore an "
+        + "archive from 'keelson backup', use 'keelson restore'."
     case .file(.truncated(let page)): "is truncated or unreadable at page \(page)."
     case .file(.damaged(let page)): "is damaged at page \(page)."
     case .noKeys: "is a bbolt file, but not an etcd database: it has no bucket \"key\"."

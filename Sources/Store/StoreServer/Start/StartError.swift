@@ -119,12 +119,12 @@ extension StartError {
 
   static func adviceWithoutPeers(for error: MemberError) -> String {
     let advice =
-      " There is no other member to repair it from. Restore a backup with "
-      + "'keelson store snapshot restore' (see 'keelson help backups')."
+      " There is no other member to repair it from. Restore a backup with 'keelson restore', or a "
+      + "snapshot with 'keelson store snapshot restore' (see 'keelson help backups')."
     guard let position = error.logPosition else { return advice }
     return advice
-      + " To keep the writes before the damage and lose all later ones, start once with "
-      + "--discard-log-from=\(position)"
+      + " To keep the writes before the damage and lose all later ones, run 'keelson up' or the "
+      + "member's usual command once with --discard-log-from=\(position)"
   }
 
   static func text(of error: MemberError, _ directory: String) -> String {
