@@ -19,6 +19,11 @@ struct CertificateUpkeep {
   /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
   var foundsAuthorities = false
   var scope = Scope.everything
+  /// The hosts that a rotation waits for, unless `isForced` is set.
+  var hosts = RotationPlan.Hosts()
+  var isForced = false
+  /// Whether CAs that are not valid now are replaced. No other rotation step is taken then.
+  var replacesInvalid = false
 
   /// Where several hosts share the authorities, these change in the store and the leaves on each
   /// host.
@@ -74,23 +79,21 @@ struct CertificateUpkeep {
   ) throws -> CertificateAuthority {
     var authorities =
       try TrustDomainAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
-    try checkClock(now, against: authorities)
+    if !replacesInvalid { try checkClock(now, against: authorities) }
     guard scope != .leaves else { return authorities.signer }
     try authorities.mendOrder()
-    func take(_ step: Succession.Step) throws {
+    var rotation = RotationPlan(now: now, terms: terms)
+    (rotation.hosts, rotation.isForced) = (hosts, isForced)
+    let steps =
+      replacesInvalid
+      ? rotation.replacementSteps(from: authorities.succession)
+      : try rotation.steps(from: authorities.succession, isRequested: rotated.contains(door))
+    for step in steps {
       try authorities.take(step, terms: terms, now: now)
       outcome.steps.append((door, step))
       if step == .introduce { outcome.made += 1 }
     }
-    func takeDueSteps() throws {
-      while let step = authorities.succession.step(at: now, under: terms) { try take(step) }
-    }
-    try takeDueSteps()
-    if rotated.contains(door) {
-      try take(authorities.succession.nextByHand)
-      try takeDueSteps()
-    }
-    outcome.nextDue = min(outcome.nextDue, authorities.succession.next(under: terms).due)
+    outcome.nextDue = min(outcome.nextDue, rotation.nextTime(from: authorities.succession))
     return authorities.signer
   }
 
@@ -100,7 +103,9 @@ struct CertificateUpkeep {
     guard foundsAuthorities else {
       throw CommandError(
         "the CA certificate \(folder.certificate(door.authority)) and its key are missing",
-        advice: "restore them from a backup, or run 'keelson up' to create a new CA")
+        advice: plan.membership == nil
+          ? "restore them from a backup, or run 'keelson up' to create a new CA"
+          : "copy pki/authorities.json from another host or from a backup")
     }
     outcome.founded.append(door)
     outcome.made += 1
@@ -115,8 +120,7 @@ struct CertificateUpkeep {
     throw CommandError(
       "the CA certificate \(path) is not valid before \(start.rfc3339), "
         + "but this host's clock shows \(now.rfc3339)",
-      advice: "correct the clock; if the clock is already correct, delete this CA certificate "
-        + "and its .key file, then run 'keelson up' to create a new CA")
+      advice: "correct the clock; if it is already correct, run 'keelson certs replace-ca'")
   }
 
   private func settle(

@@ -8,7 +8,7 @@ extension Command {
     CommandTable(
       program: "keelson certs",
       summary: "Show certificate expiry, and renew or issue certificates.",
-      rows: [certsList, certsRenew, certsRotate, certsIssue], defaultVerb: "list"),
+      rows: [certsList, certsRenew, certsRotate, certsReplace, certsIssue], defaultVerb: "list"),
     name: "certs")
 
   private static let certsList = Command(
@@ -44,16 +44,20 @@ extension Command {
     summary: "Rotate the CAs in three steps; each run performs the next step.",
     operands: .words(TrustDomain.allCases.map(\.authority)),
     flags: {
-      .ofCluster(
+      var flags = FlagSet.ofCluster(
         "keelson certs rotate-ca",
         operands: "[\(TrustDomain.allCases.map(\.authority).joined(separator: "|"))]...")
+      flags.declare(
+        "force", .boolean,
+        help: "continue even if hosts have not applied the previous step and lose access")
+      return flags
     },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, folder, loop in
         let named = try values.operands.map { try door(ofAuthority: $0, in: plan) }
         try checkOwner(of: folder)
         let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
-          .rotate(Set(named.isEmpty ? plan.doors : named))
+          .rotate(Set(named.isEmpty ? plan.doors : named), isForced: values.boolean("force"))
         tell(outcome)
         let steps = outcome.steps.filter { $0.door == plan.door(for: .api) }.map(\.step)
         if steps.contains(.introduce) {
@@ -62,6 +66,29 @@ extension Command {
           say("Update every copy of the kubeconfig, and reissue user certificates.")
           say("Then run this command again to reject all certificates signed by the old CA.")
         }
+        return 0
+      }
+    })
+
+  private static let certsReplace = Command(
+    "replace-ca", summary: "Replace the CAs that have expired or are not valid yet.",
+    flags: { .ofCluster("keelson certs replace-ca") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { _, plan, folder, loop in
+        try checkOwner(of: folder)
+        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
+          .replaceInvalidAuthorities()
+        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.door.authority)
+        guard !replaced.isEmpty else {
+          say("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
+          return 0
+        }
+        say("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
+        say(
+          plan.membership == nil
+            ? "Run 'keelson up' to start the cluster."
+            : "Copy \(folder.authoritiesFile) to all other hosts, then run 'keelson up' on each host."
+        )
         return 0
       }
     })

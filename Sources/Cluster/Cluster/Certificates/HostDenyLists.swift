@@ -13,7 +13,7 @@ struct HostDenyLists {
   /// Also writes empty lists, because a server rechecks a connection only if its list exists.
   func write() throws {
     try folder.withFilesLocked {
-      let history = try HostHistory(in: folder, adding: ClusterRecords())
+      let history = try HostHistory(in: folder)
       var empty = DenyList()
       empty.hostNames = history.removed.sorted().map(Leaf.hostName(ofUID:))
       var lists: [TrustDomain: DenyList] = [:]

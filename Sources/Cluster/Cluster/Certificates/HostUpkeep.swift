@@ -14,6 +14,9 @@ struct HostUpkeep {
 
   typealias Outcome = CertificateUpkeep.Outcome
 
+  /// The time that a requested rotation step waits for the hosts to apply the previous one.
+  private static let pendingHostsTimeout = Duration.seconds(20)
+
   private var files: PKIDirectory { PKIDirectory(cluster: folder) }
 
   /// Replaces the leaves that are due, or all. It takes no step of a rollover that other hosts
@@ -64,62 +67,125 @@ struct HostUpkeep {
     return due
   }
 
-  /// Returns when one of the authorities has to take its next step.
-  func nextStep() throws -> WallTime {
-    let (now, terms) = (Machine.wallTime(), plan.certificateTerms)
+  /// Returns when the next step of a CA rotation is due.
+  func nextStep(hosts: RotationPlan.Hosts) throws -> WallTime {
+    var rotation = RotationPlan(now: Machine.wallTime(), terms: plan.certificateTerms)
+    rotation.hosts = hosts
     let times = try folder.withFilesLocked {
       try plan.doors.compactMap { try TrustDomainAuthorities(reading: $0, from: files)?.succession }
-    }.map { $0.step(at: now, under: terms) == nil ? $0.next(under: terms).due : now }
+    }.map(rotation.nextTime)
     return times.min() ?? WallTime(milliseconds: .max)
   }
 
-  /// Takes the steps of rollovers that are due, and the next one of each of `doors`. Several hosts
-  /// take them in the store, where every keeper sees them.
-  func rotate(_ doors: Set<TrustDomain>) async throws -> Outcome {
+  /// Returns true if this host uses these CAs, and all its certificates are from their signers.
+  func hasApplied(_ authorities: SharedAuthorities) throws -> Bool {
+    guard try SharedAuthorities.kept(in: folder) == authorities else { return false }
+    return try Leaf.all(of: plan, in: folder).allSatisfy { leaf in
+      guard let signer = try files.certificates(leaf.door.authority).first else { return false }
+      return try files.certificates(leaf.name).first?.isSigned(by: signer) == true
+    }
+  }
+
+  /// Takes the steps of CA rotations that are due, and the next step for each of `doors`. A
+  /// multi-host cluster takes them in the store, where every host agent sees them.
+  func rotate(_ doors: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
     guard plan.membership != nil else {
       return try CertificateUpkeep(plan: plan, folder: folder, rotated: doors).run()
     }
     try plan.requireControlPlane()
-    let key = try SymmetricKey.ofControlHost(in: folder)
-    // A host whose clock is far off fails at another host's member, and so ends nobody's CAs.
+    // A host with a wrong clock cannot connect to another host's member, and so changes no CA.
     let elsewhere = plan.otherEndpoints
     let store = HostStore(
       try StoreAccess(plan: plan, folder: folder, loop: loop)
         .client(elsewhere.isEmpty ? plan.endpoints : elsewhere))
+    let deadline = Machine.now() + Self.pendingHostsTimeout
     return try await store.closing {
-      let (present, revision) = try await store.authorities()
-      let (outcome, next) = try draft(from: present, key: key, rotating: doors)
-      guard !outcome.steps.isEmpty else {
-        try present.keep(in: folder)
-        return outcome
+      while true {
+        do {
+          return try await rotate(doors, isForced: isForced, in: store)
+        } catch let pending as LifecycleError {
+          guard Machine.now() < deadline else { throw CommandError(pending) }
+          try await loop.sleep(for: .milliseconds(200))
+        }
       }
-      guard try await store.replace(authoritiesOf: revision, with: next) else {
-        throw CommandError(
-          "cannot update the CA certificates: another host was updating them at the same time",
-          advice: "check the current state with 'keelson certs'")
-      }
-      try next.keep(in: folder)
-      _ = try await run()
-      return outcome
     }
   }
 
-  /// The steps are taken in a folder apart, since they count only once the store has them.
-  private func draft(
-    from present: SharedAuthorities, key: SymmetricKey, rotating doors: Set<TrustDomain>
-  ) throws -> (Outcome, SharedAuthorities) {
-    let apart = try ClusterDirectory("\(folder.run)/draft-\(Machine.processID)")
+  private func rotate(_ doors: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
+    -> Outcome
+  {
+    let (present, revision) = try await store.authorities()
+    // This host must not miss a step either.
+    try present.keep(in: folder)
+    _ = try await run()
+    var upkeep = try draftUpkeep()
+    upkeep.rotated = doors
+    upkeep.hosts = try await store.records().rotationHosts(of: plan, in: folder)
+    upkeep.isForced = isForced
+    let (outcome, next) = try run(upkeep, on: present)
+    guard !outcome.steps.isEmpty else { return outcome }
+    guard try await store.replace(authoritiesOf: revision, with: next) else {
+      throw CommandError(
+        "cannot update the CA certificates: another host was updating them at the same time",
+        advice: "check the current state with 'keelson certs'")
+    }
+    try next.keep(in: folder)
+    _ = try await run()
+    return outcome
+  }
+
+  /// Replaces the CAs that are not valid now. The store cannot be reached with such CAs, so the
+  /// host agent uploads the new ones later.
+  func replaceInvalidAuthorities() async throws -> Outcome {
+    guard plan.membership != nil else {
+      return try CertificateUpkeep(plan: plan, folder: folder, replacesInvalid: true).run()
+    }
+    try plan.requireControlPlane()
+    guard let present = try SharedAuthorities.kept(in: folder) else {
+      throw CommandError(
+        "\(folder.authoritiesFile) is missing or damaged",
+        advice: "copy it from another host or from a backup")
+    }
+    var upkeep = try draftUpkeep()
+    upkeep.replacesInvalid = true
+    var (outcome, next) = try run(upkeep, on: present)
+    guard !outcome.steps.isEmpty else { return outcome }
+    next.generation = RestorePlan.authoritiesGeneration(
+      after: present.generation, at: Machine.wallTime())
+    try next.keep(in: folder)
+    outcome.made += try await run().made
+    return outcome
+  }
+
+  /// Steps are taken in another directory, so that they take effect together or not at all.
+  private func draftUpkeep() throws -> CertificateUpkeep {
+    let draft = try ClusterDirectory("\(folder.run)/draft-\(Machine.processID)")
+    return CertificateUpkeep(plan: plan, folder: draft, scope: .authorities)
+  }
+
+  private func run(_ upkeep: CertificateUpkeep, on present: SharedAuthorities) throws
+    -> (Outcome, SharedAuthorities)
+  {
+    let (draft, key) = (upkeep.folder, try SymmetricKey.ofControlHost(in: folder))
     let result = Result {
-      try apart.make()
-      try present.unpack(into: apart, key: key)
-      let outcome = try CertificateUpkeep(
-        plan: plan, folder: apart, rotated: doors, scope: .authorities
-      ).run()
+      try draft.make()
+      try present.unpack(into: draft, key: key)
+      let outcome = try upkeep.run()
       let next = try SharedAuthorities(
-        of: plan, in: apart, key: key, generation: present.generation + 1)
+        of: plan, in: draft, key: key, generation: present.generation + 1)
       return (outcome, next)
     }
-    try Files.removeTree(apart.path)
+    try Files.removeTree(draft.path)
     return try result.get()
+  }
+}
+
+extension ClusterRecords {
+  func rotationHosts(of plan: ClusterPlan, in directory: ClusterDirectory) throws
+    -> RotationPlan.Hosts
+  {
+    RotationPlan.Hosts(
+      try allHosts(historyIn: directory), beside: try plan.requireMembership().host.name,
+      reports: reports, generation: authorities?.generation ?? 0)
   }
 }

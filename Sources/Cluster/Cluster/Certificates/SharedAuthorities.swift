@@ -11,7 +11,7 @@ import Linux
 /// backup of the store gives them away.
 struct SharedAuthorities: Hashable, Sendable {
   /// It grows with each change, so that no host goes back to an older copy.
-  let generation: Int64
+  var generation: Int64
   /// By door, the trusted certificates in PEM, the signer first.
   private let trusted: [String: String]
   private let sealedKeys: Bytes

@@ -88,7 +88,7 @@ extension ClusterPlan {
   /// The cluster's other hosts, as last recorded in the cluster directory.
   func otherHosts(in directory: ClusterDirectory) throws -> [Host] {
     guard let membership else { return [] }
-    return try HostHistory(in: directory, adding: ClusterRecords())
+    return try HostHistory(in: directory)
       .includingMissing(membership.servers).hosts.filter { $0.name != membership.host.name }
   }
 }

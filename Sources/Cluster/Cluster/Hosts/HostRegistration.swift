@@ -18,66 +18,54 @@ struct HostRegistration {
     var description: String { message }
   }
 
-  /// Registers the host again if the store has lost its record, and returns true in that case.
-  func ensure(in records: ClusterRecords, _ store: HostStore) async throws -> Bool {
+  func observe(_ records: ClusterRecords) throws -> RegistrationPlan {
     let membership = try plan.requireMembership()
-    var host = membership.host
-    host.isServing = membership.isAnnounced
-    let history = try HostHistory(in: folder, adding: records)
-    // The list is empty until the first host has finished `init`.
-    if records.roster.hosts.isEmpty { return false }
-    if history.registration(of: host, in: records.roster) == .registered { return false }
-    do {
-      if plan.roles.isServer {
-        try checkAuthorities(records)
-        try await store.registerAgain(host, historyIn: folder)
-      } else {
-        try await registerNode(host, history, records.roster)
-      }
-    } catch let refusal as HostList.Refusal {
-      throw Rejected(message: refusal.message)
-    }
-    return true
+    return RegistrationPlan(
+      host: membership.host, servers: membership.servers, list: records.roster,
+      history: try HostHistory(in: folder, adding: records))
   }
 
-  /// Writes this host's address and roles to a record that differs, and returns true in that case.
-  /// `isStarting` means that no change can be in progress, because the caller has the lock of `up`.
-  func updateRecord(in records: ClusterRecords, _ store: HostStore, isStarting: Bool) async throws
-    -> Bool
+  /// Returns a description of the change.
+  func perform(_ step: RegistrationPlan.Step, _ records: ClusterRecords, _ store: HostStore)
+    async throws -> String
   {
-    let host = try plan.requireMembership().host
-    guard let record = records.roster[host.name], record.uid == host.uid else { return false }
-    switch host.disagreement(with: record) {
-    case .rolesChanging where isStarting: throw CommandError(.rolesChanging(record.roles))
-    case .addressChanging where isStarting, .recordOutdated: break
-    case .rolesChanging, .addressChanging, nil: return false
+    let own = try plan.requireMembership().host
+    let client = BootstrapClient(folder: folder, loop: loop)
+    let updated = "updated this host's address and roles in the host list"
+    switch step {
+    case .register(let host):
+      try checkAuthorities(records)
+      do {
+        try await store.registerAgain(host, historyIn: folder)
+      } catch let refusal as HostList.Refusal {
+        throw Rejected(message: refusal.message)
+      }
+    case .requestRegistration(let conflict):
+      do {
+        _ = try await client.renew(plan)
+      } catch {
+        throw conflict.map { Rejected(message: $0.message) } ?? error
+      }
+    case .announce:
+      try await HostJoin(plan: plan, folder: folder, loop: loop, steps: Steps()).announce()
+      return "announced this host's servers again"
+    case .update:
+      _ = try await store.change(to: own, in: plan, historyIn: folder, loop: loop)
+      return updated
+    case .requestUpdate:
+      _ = try await client.change(to: own, token: nil, plan)
+      return updated
+    case .reject(let refusal): throw Rejected(message: refusal.message)
     }
-    if plan.roles.isServer {
-      _ = try await store.change(to: host, in: plan, historyIn: folder, loop: loop)
-    } else {
-      _ = try await BootstrapClient(folder: folder, loop: loop).change(to: host, token: nil, plan)
-    }
-    return true
+    return "registered this host again because the store had no record of it"
   }
 
   /// Returns true if this host is known to be removed. The store rejects the certificates of such a
   /// host, so this asks the bootstrap servers.
   func isRemoved() async throws -> Bool {
     let uid = try plan.requireMembership().host.uid
-    if try HostHistory(in: folder, adding: ClusterRecords()).removed.contains(uid) { return true }
+    if try HostHistory(in: folder).removed.contains(uid) { return true }
     return await BootstrapClient(folder: folder, loop: loop).isRemoved(plan)
-  }
-
-  /// A node cannot write the host list, so the bootstrap server does that as part of a renewal. The
-  /// server's history may be more complete than the node's.
-  private func registerNode(_ host: Host, _ history: HostHistory, _ roster: HostList) async throws {
-    if history.removed.contains(host.uid) { try history.checkRegistration(of: host, in: roster) }
-    do {
-      _ = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
-    } catch {
-      try history.checkRegistration(of: host, in: roster)
-      throw error
-    }
   }
 
   private func checkAuthorities(_ records: ClusterRecords) throws {
@@ -97,8 +85,7 @@ extension HostStore {
   /// removed or conflicts with another.
   func registerAgain(_ host: Host, historyIn folder: ClusterDirectory) async throws {
     _ = try await update { records in
-      try HostHistory(in: folder, adding: records).checkRegistration(of: host, in: records.roster)
-      return records.roster.hosts.first { $0.uid == host.uid } ?? host
+      try HostHistory(in: folder, adding: records).record(registering: host, in: records.roster)
     }
   }
 }
@@ -112,12 +99,11 @@ extension ClusterRecords {
 
 extension HostHistory {
   /// Reads this host's history, and adds the store's records.
-  init(in folder: ClusterDirectory, adding records: ClusterRecords) throws {
+  init(in folder: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
     let path = folder.hostHistoryFile
     let stored = Files.exists(path) ? try Files.read(path) : Bytes()
     self.init(try? JSONValue(parsing: stored))
-    record(records.roster, removed: records.removed)
-    record(records.revocations, hosts: records.roster, reports: records.reports)
+    record(records.hosts)
   }
 
   /// Only the host agent writes the file, so this takes no lock.

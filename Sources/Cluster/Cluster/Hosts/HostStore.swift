@@ -8,74 +8,6 @@ import NodeAgentCore
 import Objects
 import StoreClient
 
-/// The keys below `/cluster/`, which every host may read, as of one revision.
-struct ClusterRecords: Sendable {
-  static let prefix = Bytes("/cluster/")
-  fileprivate static let hostsPrefix = Bytes("/cluster/hosts/")
-  /// Each removed host has a key below this prefix, named by its uid. The value is its
-  /// `HostRevocation`, or empty.
-  fileprivate static let removedPrefix = Bytes("/cluster/removed-hosts/")
-  fileprivate static let authoritiesKey = Bytes("/cluster/authorities")
-  /// The `HostAgentReport` of each host, by uid.
-  static let reportsPrefix = "/cluster/host-agents/"
-  static let settingsKey = Bytes("/cluster/settings")
-  /// The uid of the host that is applying the settings.
-  static let settingsLockKey = Bytes("/cluster/settings-lock")
-
-  private var hosts: [Bytes: Host] = [:]
-  fileprivate var tombstones: Set<String> = []
-  /// The uids of the tombstones that have a revocation.
-  fileprivate var storedRevocations: Set<String> = []
-  private(set) var revocations: [String: HostRevocation] = [:]
-  private(set) var reports: [String: HostAgentReport] = [:]
-  private(set) var settings: SealedSettings?
-  private(set) var settingsLockHolder: String?
-  /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
-  /// Older releases write no tombstones.
-  private(set) var removed: Set<String> = []
-  private(set) var authorities: SharedAuthorities?
-  fileprivate(set) var revision: Int64 = 0
-
-  var roster: HostList { HostList(Array(hosts.values)) }
-
-  /// Takes a key's new value, or nil where it was deleted.
-  fileprivate mutating func take(_ key: Bytes, _ value: Bytes?) {
-    let json = value.flatMap { try? JSONValue(parsing: $0) }
-    if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
-    if key.hasPrefix(Self.removedPrefix) {
-      let uid = key.dropFirst(Self.removedPrefix.count).text
-      tombstones.insert(uid)
-      removed.insert(uid)
-      if let revocation = HostRevocation(json) {
-        revocations[uid] = revocation
-        storedRevocations.insert(uid)
-      }
-    }
-    if let uid = key.text.removingPrefix(Self.reportsPrefix) {
-      reports[String(uid)] = HostAgentReport(json)
-    }
-    if key == Self.settingsKey { settings = SealedSettings(json) }
-    if key == Self.settingsLockKey { settingsLockHolder = value?.text }
-    if key.hasPrefix(Self.hostsPrefix) { hosts[key] = Host(json) }
-  }
-
-  /// Applies one batch of watch events.
-  mutating func apply(_ events: [EtcdAPI.Event]) {
-    let before = roster
-    for event in events {
-      guard let entry = event.kv else { continue }
-      take(entry.key, event.type == .put ? entry.value : nil)
-      revision = entry.modRevision
-    }
-    guard let host = before.host(removedIn: roster) else { return }
-    removed.insert(host.uid)
-    // A replacement has received its certificates by now, and the revocation could include them.
-    if revocations[host.uid] == nil, roster[host.name] == nil {
-      revocations[host.uid] = HostRevocation(of: host, at: Machine.wallTime())
-    }
-  }
-}
-
 /// Reads and changes what the store knows of the cluster's hosts, their CAs and their tokens.
 struct HostStore {
   let client: StoreClient
@@ -86,7 +18,7 @@ struct HostStore {
     self.client = client
   }
 
-  /// Closes the client behind `body`, however that ends.
+  /// Closes the client after `body`, even if that throws.
   func closing<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       let value = try await body()
@@ -99,11 +31,7 @@ struct HostStore {
   }
 
   func records() async throws(StoreError) -> ClusterRecords {
-    let found = try await client.range(RangeRequest(prefix: ClusterRecords.prefix))
-    var records = ClusterRecords()
-    records.revision = found.header?.revision ?? 0
-    for entry in found.kvs { records.take(entry.key, entry.value) }
-    return records
+    ClusterRecords(try await client.range(RangeRequest(prefix: ClusterRecords.prefix)))
   }
 
   // MARK: - Hosts
@@ -113,33 +41,8 @@ struct HostStore {
     while true {
       let records = try await records()
       let host = try decide(records)
-      let put = PutRequest(key: Self.key(of: host.name), value: Bytes(host.json.text()))
-      var writes = [RequestOp(request: .put(put))]
-      if let old = records.roster[host.name], old.uid != host.uid {
-        writes += [
-          Self.deletion(Self.reportKey(of: old)),
-          Self.tombstone(old.uid, HostRevocation(of: old, at: Machine.wallTime())),
-        ]
-      }
-      if try await commit(writes, ifUnchangedSince: records) { return host }
-    }
-  }
-
-  /// Repeats the removals that a restore from a backup has undone.
-  func restoreRemovals(of history: HostHistory, in records: ClusterRecords) async throws {
-    for host in records.roster.hosts where history.removed.contains(host.uid) {
-      // A host that has replaced this one goes on using the Node.
-      let writes = Self.removal(
-        of: host, history.revocations[host.uid], keepsNode: history.hasHost(named: host.name))
-      // After a conflict, the caller's watch delivers the change and it calls again.
-      guard try await commit(writes, ifUnchangedSince: records) else { return }
-    }
-    // One write at a time, for the same reason.
-    let missing = history.removed.subtracting(records.tombstones)
-      .union(Set(history.revocations.keys).subtracting(records.storedRevocations))
-    if let uid = missing.min() {
-      _ = try await commit(
-        [Self.tombstone(uid, history.revocations[uid])], ifUnchangedSince: records)
+      let writes = records.hosts.writes(storing: host, at: Machine.wallTime())
+      if try await commit(writes.flatMap(\.operations), ifUnchangedSince: records) { return host }
     }
   }
 
@@ -152,53 +55,42 @@ struct HostStore {
     return try await client.txn(TxnRequest(compare: [isUnchanged], success: writes)).succeeded
   }
 
-  /// Removes a host with its member and its Node. Cut short, it may be repeated.
+  /// Removes a host with its member and its Node. It can be repeated after an interruption.
   func remove(_ host: Host) async throws {
-    if let member = try await member(of: host) { _ = try await client.memberRemove(id: member.id) }
-    let writes = Self.removal(of: host, HostRevocation(of: host, at: Machine.wallTime()))
+    for step in HostRemovalPlan.storeSteps() {
+      switch step {
+      case .removeMember:
+        guard let member = try await members(for: host).entry else { continue }
+        _ = try await client.memberRemove(id: member.id)
+      case .deleteRecords: try await deleteRecords(of: host)
+      }
+    }
+  }
+
+  private func deleteRecords(of host: Host) async throws {
+    let writes = HostRecords.writes(
+      removing: host, HostRevocation(of: host, at: Machine.wallTime()))
     do throws(StoreError) {
-      _ = try await client.txn(TxnRequest(success: writes))
+      try await commit(writes)
     } catch {
       // A store that is over its quota accepts only deletions. The control hosts see these, and
       // write the tombstone later.
       guard error.description.contains(bytes: "database space exceeded") else { throw error }
-      _ = try await client.txn(TxnRequest(success: writes.dropLast()))
+      try await commit(writes.dropLast())
     }
   }
 
-  /// Returns the deletions that remove a host, followed by its tombstone.
-  private static func removal(of host: Host, _ revocation: HostRevocation?, keepsNode: Bool = false)
-    -> [RequestOp]
-  {
-    [key(of: host.name), reportKey(of: host)].map(deletion)
-      + (host.roles.contains(.node) && !keepsNode ? deletions(ofNode: host.name) : [])
-      + [tombstone(host.uid, revocation)]
+  func commit(_ writes: [HostRecords.Write]) async throws(StoreError) {
+    _ = try await client.txn(TxnRequest(success: writes.flatMap(\.operations)))
   }
 
-  /// While the heartbeat exists, the Node would be registered again.
-  static func deletions(ofNode name: String) -> [RequestOp] {
-    [NodeKeys(node: name).heartbeat, nodeKey(name)].map(deletion)
-  }
-
-  static func deletion(_ key: Bytes) -> RequestOp {
-    RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))
-  }
-
-  static func reportKey(of host: Host) -> Bytes { Bytes(ClusterRecords.reportsPrefix + host.uid) }
-
-  private static func tombstone(_ uid: String, _ revocation: HostRevocation?) -> RequestOp {
-    let key = Bytes(joining: [ClusterRecords.removedPrefix, Bytes(uid)])
-    return RequestOp(
-      request: .put(PutRequest(key: key, value: Bytes(revocation?.json.text() ?? ""))))
-  }
-
-  /// Returns the member that is, or is to be, on a host.
-  func member(of host: Host) async throws -> Member? {
+  func members(for host: Host) async throws -> MemberPlan {
     let own = ClusterPlan.Member(of: host)
-    let members = try await client.memberList().members
-    // After an interrupted change of the address, only the name matches.
-    return members.first { $0.name == own.name }
-      ?? members.first { $0.peerURLs.contains(own.peerURL(at: host.address)) }
+    return MemberPlan(
+      name: own.name, peerURL: own.peerURL(at: host.address),
+      members: try await client.memberList().members.map {
+        MemberPlan.Entry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
+      })
   }
 
   func hasHeartbeat(_ node: String) async throws -> Bool {
@@ -207,16 +99,9 @@ struct HostStore {
 
   /// Returns true if the Node exists, or if an agent is about to register it.
   func hasNode(_ name: String) async throws -> Bool {
-    if try await client.get(Self.nodeKey(name)) != nil { return true }
+    let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
+    if try await client.get(key) != nil { return true }
     return try await hasHeartbeat(name)
-  }
-
-  private static func key(of host: String) -> Bytes {
-    Bytes(joining: [ClusterRecords.hostsPrefix, Bytes(host)])
-  }
-
-  private static func nodeKey(_ name: String) -> Bytes {
-    StoreKey.object(ObjectKey(.node, name: name)).bytes
   }
 
   // MARK: - Authorities
@@ -240,6 +125,13 @@ struct HostStore {
       next.json, at: key, if: Compare(target: .mod, key: key, targetUnion: .modRevision(revision)))
   }
 
+  /// Stores the CAs of a host unless the store has the same or a later generation.
+  func upload(_ own: SharedAuthorities) async throws {
+    let (stored, revision) = try await authorities()
+    guard own.generation > stored.generation else { return }
+    _ = try await replace(authoritiesOf: revision, with: own)
+  }
+
   private func put(_ value: JSONValue, at key: Bytes, if condition: Compare) async throws -> Bool {
     let write = RequestOp(request: .put(PutRequest(key: key, value: Bytes(value.text()))))
     return try await client.txn(TxnRequest(compare: [condition], success: [write])).succeeded
@@ -247,7 +139,7 @@ struct HostStore {
 
   // MARK: - Tokens
 
-  /// The key goes by itself after `seconds`.
+  /// The key expires after `seconds`.
   func add(_ grant: JoinGrant, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(

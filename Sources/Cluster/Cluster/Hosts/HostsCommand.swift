@@ -53,28 +53,18 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
       let name = values.operands[0]
-      guard try plan.requireMembership().host.name != name else {
-        throw CommandError(
-          "cannot remove \(name): it is the local host",
-          advice: "run 'keelson reset' to remove this host")
-      }
-      try plan.requireControlPlane()
+      let own = try plan.requireMembership().host
+      if name != own.name { try plan.requireControlPlane() }
       let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
-      let roster = try await store.records().allHosts(historyIn: folder)
-      do throws(HostList.Refusal) {
-        try roster.checkRemoval(of: name)
-      } catch {
-        throw CommandError(error.message)
+      let hosts = try await store.records().allHosts(historyIn: folder)
+      let isRunning = values.boolean("force") ? false : try await store.hasHeartbeat(name)
+      let host = try planned {
+        try HostRemovalPlan.record(named: name, in: hosts, own: own, isRunning: isRunning)
       }
-      if !values.boolean("force"), try await store.hasHeartbeat(name) {
-        throw CommandError(
-          "cannot remove the host \(name): it sent a heartbeat in the last few seconds",
-          advice:
-            "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force")
-      }
-      if let host = roster[name] { try await store.remove(host) }
+      try await store.remove(host)
       say("host \(name) removed")
-      if let host = roster[name] { say(try await store.revocationNotice(for: host, in: folder)) }
+      say(try await store.revocationNotice(for: host, in: folder))
+      HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { complain($0) }
       return 0
     }
   }

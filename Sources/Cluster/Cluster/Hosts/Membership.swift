@@ -41,7 +41,7 @@ struct Membership: Hashable, Sendable {
   var addresses: [IPAddress] { [.v4(host.address), ipv6?.address].compactMap(\.self) }
 
   /// The other hosts have been told that this one serves.
-  var isAnnounced: Bool { servers[host.name]?.uid == host.uid }
+  var isAnnounced: Bool { servers.contains(host) }
 
   /// Fails if the value is not one that `json` gives.
   init?(_ json: JSONValue) {

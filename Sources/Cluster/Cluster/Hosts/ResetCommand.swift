@@ -25,10 +25,10 @@ extension Command {
           }
           return 0
         }
-        let departure = Departure(
+        let reset = HostReset(
           plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
           purges: values.boolean("purge"))
-        try await departure.run(folderNamed: clusterPath(values))
+        try await reset.run(folderNamed: clusterPath(values))
         return 0
       }
     }
@@ -45,9 +45,9 @@ private func handleKeptData(in folder: ClusterDirectory, purges: Bool) throws {
   if purges { try Files.remove(folder.resetMarker) }
 }
 
-/// One run of `keelson reset`. Nothing is stopped unless the cluster can go on, or the user
-/// insists.
-private struct Departure {
+/// One run of `keelson reset`. Without `--force`, nothing is stopped unless the cluster can run
+/// without this host.
+private struct HostReset {
   let plan: ClusterPlan
   let folder: ClusterDirectory
   let loop: EventLoop
@@ -56,13 +56,33 @@ private struct Departure {
   let steps = Steps()
 
   func run(folderNamed given: String) async throws {
-    var listed: Host?
-    try await unlessForced { listed = try await check() }
+    var (record, hosts): (Host?, HostList) = (nil, HostList())
+    try await unlessForced {
+      hosts = try await currentHosts()
+      record = try planned {
+        try HostRemovalPlan.record(leaving: try plan.requireMembership().host, in: hosts)
+      }
+    }
     let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
-    try stop.stopAllButStore()
-    if let listed { try await unlessForced { try await leave(listed) } }
-    try stop.stopStore()
-    try stop.purge(namedAs: given, keepsData: !purges)
+    for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
+      switch step {
+      case .stopComponents: try stop.stopAllButStore()
+      case .remove(let host):
+        try await unlessForced {
+          let store = try store()
+          try await store.closing { try await store.remove(host) }
+          steps.done("cluster", "removed \(host.name)")
+          HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { complain($0) }
+        }
+      case .requestRemoval(let host):
+        try await unlessForced {
+          try await BootstrapClient(folder: folder, loop: loop).leave(plan)
+          steps.done("cluster", "removed \(host.name)")
+        }
+      case .stopStore: try stop.stopStore()
+      case .deleteFiles: try stop.purge(namedAs: given, keepsData: !purges)
+      }
+    }
     guard try !folder.dataDirectories().isEmpty else { return }
     try Files.update(folder.resetMarker, to: Bytes())
     steps.heading(
@@ -71,37 +91,26 @@ private struct Departure {
     say("To delete the data: keelson reset --purge --dir \(folder.path.shellWord)")
   }
 
-  /// Returns this host's record; nil where the cluster has removed it already.
-  private func check() async throws -> Host? {
-    guard let own = plan.membership?.host else {
+  /// Returns the cluster's hosts, or none if the cluster has removed this host already.
+  private func currentHosts() async throws -> HostList {
+    guard plan.membership != nil else {
       throw CommandError(
         "this host runs a single-host cluster, so a reset would delete the cluster")
     }
     let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
-    if try await registration.isRemoved() { return nil }
+    if try await registration.isRemoved() { return HostList() }
     let store = try store()
-    let roster = try await store.closing {
+    return try await store.closing {
+      let records = try await store.records()
+      // After a restore, the control hosts reserve this host's name until it leaves.
+      guard let step = try registration.observe(records).registration else { return records.roster }
       do {
-        // After a restore, the control hosts reserve this host's name until it leaves.
-        _ = try await registration.ensure(in: store.records(), store)
+        _ = try await registration.perform(step, records, store)
       } catch is HostRegistration.Rejected {
         return HostList()
       }
       return try await store.records().roster
     }
-    guard let host = roster[own.name], host.uid == own.uid else { return nil }
-    try roster.checkRemoval(of: host.name)
-    return host
-  }
-
-  private func leave(_ host: Host) async throws {
-    if plan.roles.isServer {
-      let store = try store()
-      try await store.closing { try await store.remove(host) }
-    } else {
-      try await BootstrapClient(folder: folder, loop: loop).leave(plan)
-    }
-    steps.done("cluster", "removed \(host.name)")
   }
 
   /// This host's own member ends when it is removed.

@@ -63,7 +63,7 @@ struct HealthEndpoint: Sendable {
   /// joined while this one was cut off from the store.
   private func isMember(_ peer: CertificateIdentity?, _ plan: ClusterPlan) throws -> Bool {
     guard let peer, let uid = peer.organizations.compactMap({ $0.removingPrefix("host:") }).first,
-      try !HostHistory(in: directory, adding: ClusterRecords()).removed.contains(String(uid))
+      try !HostHistory(in: directory).removed.contains(String(uid))
     else { return false }
     let isKnown = try plan.otherHosts(in: directory).contains { $0.uid == uid }
     return isKnown || peer.notAfter.map { Machine.wallTime() < $0 } == true

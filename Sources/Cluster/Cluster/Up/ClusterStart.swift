@@ -10,7 +10,7 @@ import Reconcilers
 import Registry
 import StoreClient
 
-/// Brings a cluster up, or what is missing of it.
+/// One start of a host. It observes the host, and performs the steps of `StartPlan`.
 struct ClusterStart {
   let folder: ClusterDirectory
   let loop: EventLoop
@@ -20,6 +20,8 @@ struct ClusterStart {
   var waits = true
   /// This host's member goes on as the only one.
   var forcesNewCluster = false
+  /// The value of `--discard-log-from` for this host's members.
+  var discardedLogPosition: String?
   /// Whether components that are already running are restarted.
   var restarts = false
   /// Whether a service manager runs this start, with the host's complete environment.
@@ -48,37 +50,61 @@ struct ClusterStart {
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
-    try await prepareCertificates(plan, isNew: earlier == nil)
-    // After a change of roles, a running supervisor would start the member before it is added.
-    let hasChanged = (plan.membership?.host.generation ?? 0) > 0
-    if !hasChanged { try updateProcesses(from: earlier, to: plan) }
-    HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
-    let arrival = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
-    try await arrival.checkStanding()
-    try await arrival.addMember()
-    if hasChanged { try updateProcesses(from: earlier, to: plan) }
-    try await startSupervisor(plan)
-    if restarts { try await ComponentRestart(plan: plan, start: self).run() }
-    if waits {
-      try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
-        try await awaitProcesses(plan)
-      }
-      try await arrival.announce()
-      try await HostChangeRunner(start: self).updateNode(of: plan)
-      try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
-      let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
-      if let result = try await check.run(timeout: .seconds(20)) {
-        steps.done("pod network", result)
-      }
+    for step in try planned(try observe(plan).steps) {
+      try await perform(step, from: earlier, to: plan)
     }
-    // One that was being killed when it was first looked at is gone by now; what it left running is
-    // taken over.
+    if discardedLogPosition != nil, waits { try ClusterFiles(folder: folder).write() }
+    // A supervisor that was being killed at the first check has exited by now.
     if try !ClusterProcesses(folder: folder).isSupervised() { try await startSupervisor(plan) }
     try lock.unlock()
     return try ClusterPlan.existing(in: folder)
   }
 
-  // MARK: - Before anything is touched
+  private func observe(_ plan: ClusterPlan) throws -> StartPlan {
+    var observed = StartPlan(host: plan.membership?.host)
+    (observed.restarts, observed.waits) = (restarts, waits)
+    guard let membership = plan.membership else { return observed }
+    observed.servers = membership.servers
+    observed.isRemoved = try HostHistory(in: folder).removed.contains(membership.host.uid)
+    if let member = plan.members.first {
+      observed.memberDirectory = folder.data(of: member.name)
+      observed.hasMemberData = MemberData(path: observed.memberDirectory).exists
+    }
+    return observed
+  }
+
+  private func perform(_ step: StartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
+    async throws
+  {
+    let join = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
+    switch step {
+    case .renewCertificates: try await prepareCertificates(plan, isNew: earlier == nil)
+    case .updateProcesses: try updateProcesses(from: earlier, to: plan)
+    case .updateFirewall: HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
+    case .checkRegistration: try await join.checkRegistration()
+    case .addMember: try await join.addMember()
+    case .startSupervisor: try await startSupervisor(plan)
+    case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
+    case .awaitProcesses:
+      try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
+        try await awaitProcesses(plan)
+      }
+    case .uploadAuthorities: try await join.uploadAuthorities()
+    case .labelNode: try await join.labelNode()
+    case .announce: try await join.announce()
+    case .saveServers: try await join.saveServers()
+    case .updateNode:
+      try await HostChangeRunner(start: self).updateNode(of: plan)
+      try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
+    case .checkPodNetwork:
+      let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
+      if let result = try await check.run(timeout: .seconds(20)) {
+        steps.done("pod network", result)
+      }
+    }
+  }
+
+  // MARK: - Preflight checks
 
   private func checkSchedulerFile() throws {
     guard Files.exists(folder.schedulerFile) else { return }
@@ -183,6 +209,14 @@ struct ClusterStart {
   private func writeFiles(of plan: ClusterPlan) throws {
     let files = ClusterFiles(folder: folder)
     var table = try files.write()
+    if let discardedLogPosition {
+      // A member ignores the flag unless its log is damaged at that position.
+      for (index, row) in table.rows.enumerated()
+      where plan.members.contains(where: { $0.name == row.name }) {
+        table.rows[index].arguments += ["--discard-log-from", discardedLogPosition]
+      }
+      try folder.withFilesLocked { try files.write(table, of: plan) }
+    }
     guard forcesNewCluster else { return }
     guard plan.membership != nil,
       let index = table.rows.firstIndex(where: { $0.name == plan.members.first?.name })

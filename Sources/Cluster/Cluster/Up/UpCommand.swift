@@ -26,6 +26,10 @@ extension Command {
       "restart", .boolean,
       help: "also restart the components that are running, one at a time; pods keep running")
     flags.declare(
+      "discard-log-from", .text,
+      help: "recover the store's only member from a damaged log, and lose all writes after the "
+        + "damage; the value is shown in the member's error")
+    flags.declare(
       "force-new-cluster", .boolean,
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
@@ -43,6 +47,7 @@ extension Command {
         let start = ClusterStart(
           folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
+          discardedLogPosition: values.givenText("discard-log-from"),
           restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
           change: try HostChangeOptions(values))
         let users =

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Linux
 
@@ -19,10 +20,9 @@ struct ComponentRestart {
       steps: start.steps)
     let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
     let changes = try upgrade.outdated()
-    try await upgrade.checkVersions(changes)
-    try upgrade.savePreviousVersion(changes)
+    try await upgrade.perform([.checkVersions, .savePreviousVersion], changes)
     do {
-      try await upgrade.replaceInOrder(changes, start)
+      try await upgrade.perform(try upgrade.observe(changes).replacementSteps, changes)
     } catch let error as CommandError {
       complain("Warning: cannot restart the components one at a time: \(error.message)")
       try restartTogether(changes)

@@ -10,8 +10,8 @@ struct RunningCommand {
 
   /// These follow the cluster's members too, and are no reason to start anything anew.
   private static let mootFlags = [
-    "--force-new-cluster", "--initial-cluster", "--initial-cluster-state", "--keepalive-time",
-    "--keepalive-timeout",
+    "--discard-log-from", "--force-new-cluster", "--initial-cluster", "--initial-cluster-state",
+    "--keepalive-time", "--keepalive-timeout",
   ]
 
   /// Fails where the process has ended.

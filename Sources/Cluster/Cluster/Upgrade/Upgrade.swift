@@ -7,8 +7,8 @@ import Linux
 import StoreClient
 import StoreServer
 
-/// An upgrade or rollback of this host's processes while the cluster serves requests. It inspects
-/// the running processes, so the next upgrade completes one that was interrupted.
+/// An upgrade or rollback of this host's processes while the cluster serves requests. It observes
+/// the running processes, and performs the steps of `UpgradePlan`.
 struct Upgrade {
   let plan: ClusterPlan
   let folder: ClusterDirectory
@@ -47,16 +47,37 @@ struct Upgrade {
   }
 
   private func outdated(under table: ProcessTable) throws -> [Outdated] {
-    let processes = try ClusterProcesses(folder: folder)
-    return try table.rows.compactMap { row in
-      guard let running = try RunningCommand(try processes.process(row.name)) else { return nil }
-      let isOther = try !running.runs(row.command[0])
-      let usesOtherMembers = plan.isAPIServer(row) && !running.namesServers(of: row)
-      guard isOther || usesOtherMembers || !running.hasFlags(of: row) || isTooOld(running) else {
-        return nil
-      }
-      return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
+    try table.rows.compactMap(outdated)
+  }
+
+  private func outdated(_ row: ProcessTable.Row) throws -> Outdated? {
+    let process = try ClusterProcesses(folder: folder).process(row.name)
+    guard let running = try RunningCommand(process) else { return nil }
+    let isOther = try !running.runs(row.command[0])
+    let usesOtherMembers = plan.isAPIServer(row) && !running.namesServers(of: row)
+    guard isOther || usesOtherMembers || !running.hasFlags(of: row) || isTooOld(running) else {
+      return nil
     }
+    return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
+  }
+
+  /// `table` is the table that is to run, or nil for that of this binary.
+  func observe(_ changes: [Outdated], under table: ProcessTable? = nil) throws -> UpgradePlan {
+    var observed = UpgradePlan()
+    observed.isSupervised = try ClusterProcesses(folder: folder).isSupervised()
+    observed.isSupervisorOutdated = changes.contains { $0.row == nil }
+    (observed.memberCount, observed.skipsBackup) = (plan.endpoints.count, skipsBackup)
+    observed.components = try (table ?? ClusterCommands(plan, folder: folder).table).rows.map {
+      let name = $0.name
+      let change = changes.first { $0.name == name }
+      var component = UpgradePlan.Component(
+        name: name, isMember: isMember(name), isOutdated: change != nil)
+      if let change, component.isMember {
+        component.dropsRequests = !Program(change.running.program).takesOver("apiserver")
+      }
+      return component
+    }
+    return observed
   }
 
   private func isTooOld(_ running: RunningCommand) -> Bool {
@@ -67,17 +88,11 @@ struct Upgrade {
 
   /// Throws if the cluster cannot be upgraded now.
   func check(_ changes: [Outdated]) async throws {
-    guard try ClusterProcesses(folder: folder).isSupervised() else {
-      throw CommandError(
-        "the cluster is not running on this host",
-        advice: "run 'keelson up' to start it with this version")
-    }
-    if changes.contains(where: { isMember($0.name) }) { try await checkMembers() }
-    try await checkVersions(changes)
+    try await perform(try planned(try observe(changes).checks), changes)
   }
 
   /// Throws if this binary cannot replace the one that is running.
-  func checkVersions(_ changes: [Outdated]) async throws {
+  private func checkVersions(_ changes: [Outdated]) async throws {
     guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
@@ -117,45 +132,56 @@ struct Upgrade {
 
   /// Returns the number of processes that were replaced.
   func apply() async throws -> Int {
-    let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
-    let upLock = try start.takeLock()
+    let upLock = try start().takeLock()
     let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
     let changes = try outdated()
-    try await check(changes)
-    guard !changes.isEmpty else { return 0 }
-    if !skipsBackup {
-      try await PreUpgradeBackup(plan: plan, directory: folder, loop: loop, steps: steps).take()
-    }
-    try savePreviousVersion(changes)
-    try await start.prepareCertificates(plan, isNew: false)
-    try await replaceInOrder(changes, start)
+    try await perform(try planned(try observe(changes).steps), changes)
     try lock.unlock()
     try upLock.unlock()
     return changes.count
   }
 
-  func savePreviousVersion(_ changes: [Outdated]) throws {
-    if try previous.save(changes, of: try ClusterCommands(plan, folder: folder).table) {
-      steps.done("previous version", "saved in \(folder.previous)")
+  /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must have both
+  /// locks. `previousTable` is set for a rollback.
+  func perform(
+    _ planned: [UpgradePlan.Step], _ changes: [Outdated], previousTable: ProcessTable? = nil
+  ) async throws {
+    var table = previousTable
+    for step in planned {
+      switch step {
+      case .checkMembers: try await checkMembers()
+      case .checkVersions: try await checkVersions(changes)
+      case .backUp:
+        try await PreUpgradeBackup(plan: plan, directory: folder, loop: loop, steps: steps).take()
+      case .savePreviousVersion:
+        if try previous.save(changes, of: try ClusterCommands(plan, folder: folder).table) {
+          steps.done("previous version", "saved in \(folder.previous)")
+        }
+      case .renewCertificates: try await start().prepareCertificates(plan, isNew: false)
+      case .writeTable:
+        if let previousTable {
+          try folder.withFilesLocked { try files.write(previousTable, of: plan) }
+        } else {
+          table = try files.write()
+        }
+      case .replaceSupervisor:
+        for change in changes where change.row == nil {
+          try await replace(supervisor: change.running.process)
+        }
+      case .moveAPIServers(let member):
+        if let table { try await moveAPIServers(awayFrom: member, table) }
+      case .replace(let name):
+        if let row = table?[name] { try await replace(row) }
+      case .updateRoles:
+        guard plan.hasAuthorityKeys else { continue }
+        try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+      case .labelNode: try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
+      }
     }
   }
 
-  /// Replaces the outdated processes one at a time. The caller must have both locks.
-  func replaceInOrder(_ changes: [Outdated], _ start: ClusterStart) async throws {
-    let table = try files.write()
-    if let supervisor = changes.first(where: { $0.row == nil }) {
-      try await replace(supervisor: supervisor.running.process, start)
-    }
-    for member in try outdated(under: table) where isMember(member.name) {
-      // A member of the first release exits without responding to the requests in progress.
-      if plan.endpoints.count > 1, !Program(member.running.program).takesOver("apiserver") {
-        try await moveAPIServers(awayFrom: member.name, table)
-      }
-      try await replace([member])
-    }
-    try await updateRoles()
-    try await replace(try outdated(under: try files.write()))
-    try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
+  private func start() throws -> ClusterStart {
+    ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once users are used.
@@ -180,10 +206,8 @@ struct Upgrade {
   /// stay, since the earlier program does not know their format.
   func rollBack() async throws -> Bool {
     var table = try previous.table()
-    let upLock = try ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
-      .takeLock()
+    let upLock = try start().takeLock()
     let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
-    try await check([])
     let takesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
     let present = try files.table()
     // Add-ons may have been enabled or disabled since the upgrade.
@@ -192,22 +216,16 @@ struct Upgrade {
     if !takesMembers {
       table.rows = table.rows.map { isMember($0.name) ? present[$0.name] ?? $0 : $0 }
     }
-    try folder.withFilesLocked { try files.write(table, of: plan) }
-    try await replace(try outdated(under: table).reversed())
+    let changes = try outdated(under: table)
+    let rollback = try planned(try observe(changes, under: table).rollbackSteps)
+    try await perform(rollback, changes, previousTable: table)
     try lock.unlock()
     try upLock.unlock()
     return takesMembers
   }
 
-  private func updateRoles() async throws {
-    guard plan.hasAuthorityKeys else { return }
-    try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
-  }
-
   /// Replaces the API servers by ones that use every member except the named one.
   private func moveAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
-    // An API server of this version needs its permissions before it can become ready.
-    try await updateRoles()
     let excluded = plan.members.first { $0.name == name }?.clientURL
     var table = table
     for (index, row) in table.rows.enumerated() where plan.isAPIServer(row) {
@@ -216,20 +234,17 @@ struct Upgrade {
         .joined(separator: ",")
     }
     try folder.withFilesLocked { try files.write(table, of: plan) }
-    try await replace(try outdated(under: table).filter { $0.row.map(plan.isAPIServer) == true })
+    for row in table.rows where plan.isAPIServer(row) { try await replace(row) }
   }
 
-  private func replace(_ changes: [Outdated]) async throws {
+  private func replace(_ row: ProcessTable.Row) async throws {
+    guard let change = try outdated(row) else { return }
     let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
-    for change in changes {
-      guard let row = change.row else { continue }
-      if isMember(change.name) { try await checkMembers() }
-      steps.done(change.name, try await replacement.replace(change.running.process, by: row))
-    }
+    steps.done(row.name, try await replacement.replace(change.running.process, by: row))
   }
 
   /// A supervisor of an earlier version ends at the signal, and another is started then.
-  private func replace(supervisor old: ProcessStatus, _ start: ClusterStart) async throws {
+  private func replace(supervisor old: ProcessStatus) async throws {
     let processes = try ClusterProcesses(folder: folder)
     try processes.signal(old, .hangUp)
     let isInPlace = try await loop.awaiting(within: .seconds(10)) {
@@ -245,7 +260,7 @@ struct Upgrade {
     if isInPlace {
       steps.done("supervisor", "restarted with the installed binary")
     } else {
-      try await start.startSupervisor(plan)
+      try await start().startSupervisor(plan)
     }
   }
 }

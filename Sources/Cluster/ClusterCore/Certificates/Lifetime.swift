@@ -27,6 +27,11 @@ public struct Lifetime: Hashable, Sendable {
     start.milliseconds - now.milliseconds > Self.slack.milliseconds
   }
 
+  /// Returns true if TLS accepts the certificate, which is valid from an hour before its creation.
+  public func isValid(at now: WallTime) -> Bool {
+    start.milliseconds - 3_600_000 <= now.milliseconds && now < end
+  }
+
   /// Tells whether the renewal should have happened long ago, so that something hinders it.
   public func isOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
 

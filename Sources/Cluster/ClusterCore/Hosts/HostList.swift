@@ -30,6 +30,9 @@ public struct HostList: Hashable, Sendable {
 
   public subscript(name: String) -> Host? { hosts.first { $0.name == name } }
 
+  /// Returns true if the list has a record with the host's name and uid.
+  public func contains(_ host: Host) -> Bool { self[host.name]?.uid == host.uid }
+
   /// The part of it that every host keeps a copy of.
   public var servers: HostList { HostList(hosts.filter { $0.roles.isServer && $0.isServing }) }
 
@@ -103,8 +106,9 @@ public struct HostList: Hashable, Sendable {
     return gone.count == 1 && roles.isSuperset(of: [.store, .controlPlane]) ? gone.first : nil
   }
 
-  /// Throws if the cluster cannot run without the host.
-  public func checkRemoval(of name: String) throws(Refusal) {
+  /// Returns the host's record, and throws if the cluster cannot run without the host.
+  @discardableResult
+  public func checkRemoval(of name: String) throws(Refusal) -> Host {
     guard let host = self[name] else { throw Refusal("host \"\(name)\" not found") }
     for role in [HostRoles.store, .controlPlane]
     where host.roles.contains(role) && servers.hosts(with: role, beside: name).isEmpty {
@@ -112,6 +116,7 @@ public struct HostList: Hashable, Sendable {
         "cannot remove \(name): it is the cluster's last host with the role \(role); "
           + "first join another host with that role")
     }
+    return host
   }
 
   private static func removal(of host: Host) -> String {

@@ -56,11 +56,10 @@ struct HostListRestore {
   private func updateHosts(in store: HostStore) async throws {
     let stored = try await store.records().roster
     for host in hosts.records(replacing: stored) { _ = try await store.update { _ in host } }
-    // Each call makes one change.
     while case let records = try await store.records(),
       hosts.history.excludingRemoved(records.roster) != records.roster
     {
-      try await store.restoreRemovals(of: hosts.history, in: records)
+      try await store.commit(records.hosts.writes(repeatingRemovalOf: hosts.history))
     }
     let removed = stored.hosts.filter { hosts.history.removed.contains($0.uid) }.map(\.name)
     start.steps.done(
@@ -85,9 +84,13 @@ struct HostListRestore {
   /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.
   private func updateAuthorities(in store: HostStore) async throws {
     let (stored, revision) = try await store.authorities()
-    guard let own = try SharedAuthorities.kept(in: directory), own.generation > stored.generation
-    else { return }
-    _ = try await store.replace(authoritiesOf: revision, with: own)
-    start.steps.done("CAs", "kept this host's CAs, which are newer than the backup")
+    var restored = stored
+    if let own = try SharedAuthorities.kept(in: directory), own.generation > stored.generation {
+      restored = own
+      start.steps.done("CAs", "kept this host's CAs, which are newer than the backup")
+    }
+    restored.generation = RestorePlan.authoritiesGeneration(
+      after: restored.generation, at: Machine.wallTime())
+    _ = try await store.replace(authoritiesOf: revision, with: restored)
   }
 }

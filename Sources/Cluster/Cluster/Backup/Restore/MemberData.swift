@@ -18,6 +18,15 @@ struct MemberData {
     name != "lost+found" && !name.hasPrefix(bytes: previousPrefix)
   }
 
+  /// Whether the member has data. A directory that cannot be read may have some.
+  var exists: Bool {
+    do {
+      return try Files.list(path).contains(where: Self.isCurrent)
+    } catch {
+      return error != .notFound
+    }
+  }
+
   /// Moves the current data to a subdirectory and returns it, or nil if there is no data.
   func moveAside() throws -> String? {
     try Self.moveAside(Files.exists(path) ? Files.list(path).filter(Self.isCurrent) : [], in: path)

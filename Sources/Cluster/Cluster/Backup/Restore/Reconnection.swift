@@ -1,7 +1,6 @@
 import Base
 import ClusterCore
 import CommandKit
-import EtcdAPI
 import EventLoop
 import Linux
 import StoreClient
@@ -29,17 +28,19 @@ struct Reconnection {
     try await fetchServers(from: address, plan)
     plan = try ClusterPlan.existing(in: directory)
     start.steps.done("cluster", "verified the control plane host \(address) against the CA")
-    if let member = plan.members.first, try await isMemberOutdated(plan, start: start) {
-      try ClusterStop(plan: plan, folder: directory, steps: start.steps).run()
-      // The host agent may have written the old server list again before it stopped.
-      try await fetchServers(from: address, plan)
-      if let previous = try MemberData(path: directory.data(of: member.name)).moveAside() {
-        start.steps.done("previous data", previous)
+    for step in ReconnectionPlan.steps(member: try await member(of: plan, start: start)) {
+      switch step {
+      case .stopHost: try ClusterStop(plan: plan, folder: directory, steps: start.steps).run()
+      case .fetchServers: try await fetchServers(from: address, plan)
+      case .moveMemberDataAside:
+        let data = MemberData(path: directory.data(of: ClusterPlan.Member(of: own).name))
+        if let previous = try data.moveAside() { start.steps.done("previous data", previous) }
+      case .restartComponents:
+        guard try restartHostAgent() else { continue }
+        let replaced = try await ProcessReplacement(plan: plan, folder: directory, loop: loop)
+          .followServers()
+        start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
       }
-    } else if try restartHostAgent() {
-      let replaced = try await ProcessReplacement(plan: plan, folder: directory, loop: loop)
-        .followServers()
-      start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
     }
     try lock.unlock()
   }
@@ -65,12 +66,8 @@ struct Reconnection {
 
   /// A certificate renewal returns the server list, and registers a node that the store lacks.
   private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws {
-    var redirected = plan
-    redirected.membership?.servers = HostList([
-      Host(name: "", address: address, roles: .controlPlane)
-    ])
     do {
-      _ = try await client.renew(redirected)
+      _ = try await client.renew(plan.withOnlyServer(at: address))
     } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
       throw CommandError(
         "cannot authenticate with \(address): it belongs to another cluster, or the CAs were "
@@ -80,12 +77,13 @@ struct Reconnection {
     }
   }
 
-  private func isMemberOutdated(_ plan: ClusterPlan, start: ClusterStart) async throws -> Bool {
-    guard !plan.otherEndpoints.isEmpty else { return false }
+  private func member(of plan: ClusterPlan, start: ClusterStart) async throws -> MemberPlan? {
+    guard !plan.members.isEmpty, !plan.otherEndpoints.isEmpty else { return nil }
+    let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)
     let access = StoreAccess(plan: plan, folder: directory, loop: loop)
     let store = HostStore(try access.client(plan.otherEndpoints))
-    return try await store.closing { try await !store.listsMember(of: plan) }
+    return try await store.closing { try await store.members(for: host) }
   }
 
   /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
@@ -105,31 +103,5 @@ extension FlagSet {
       "server", .text,
       help: "address of a control plane host from which to get the cluster's current servers, "
         + "for example after 'keelson restore' on that host")
-  }
-}
-
-extension HostStore {
-  /// Whether the store has this host's member.
-  fileprivate func listsMember(of plan: ClusterPlan) async throws -> Bool {
-    guard let member = plan.members.first, let host = plan.membership?.host else { return false }
-    return try await client.memberList().members.contains {
-      $0.name == member.name || $0.peerURLs.contains(member.peerURL(at: host.address))
-    }
-  }
-
-  /// Throws if this host has the data of a member that the store does not list. Two such members
-  /// could form a quorum, and continue the cluster from before a restore.
-  func requireCurrentMember(of plan: ClusterPlan, in directory: ClusterDirectory) async throws {
-    guard let member = plan.members.first,
-      (try? Files.list(directory.data(of: member.name)))?.contains(where: MemberData.isCurrent)
-        == true,
-      try await !listsMember(of: plan)
-    else { return }
-    let servers = try await records().roster.servers
-    let server = servers.hosts(with: .controlPlane, beside: plan.membership?.host.name ?? "").first
-    throw CommandError(
-      "\(member.name) is no longer a member of the store, for example because of a restore",
-      advice: "to move its data aside and rejoin, run 'keelson up --server "
-        + "\(server?.address.description ?? "ADDRESS")'")
   }
 }

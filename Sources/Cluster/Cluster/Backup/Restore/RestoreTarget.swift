@@ -36,9 +36,8 @@ struct RestoreTarget {
     var history = Self.history(in: archive, of: source)
     if present != nil {
       let older = history
-      history = try HostHistory(in: directory, adding: ClusterRecords())
-      history.addUnknown(membership.servers.hosts + [membership.host], removed: older.removed)
-      history.addUnknown(older.includingMissing(HostList()).hosts)
+      history = try HostHistory(in: directory)
+      history.addUnknown(membership.servers.hosts + [membership.host], backup: older)
     }
     let host = try Self.host(values, after: membership.host, isPresent: present != nil)
     let hosts =

@@ -30,6 +30,9 @@ struct RestoredFiles {
       }
     }
     if let hosts = target.hosts {
+      var replaced = try ReplacedServers(in: directory)
+      replaced.add(target.oldHosts)
+      try replaced.save(in: directory)
       try hosts.history.save(in: directory)
       try Membership.keep(HostList(), in: directory)
     }
@@ -59,7 +62,6 @@ extension ClusterDirectory {
   /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
   func requireNoRestore() throws {
     guard Files.exists(restoreJournalFile) else { return }
-    throw CommandError(
-      "a restore in \(path) has not finished", advice: "run 'keelson restore FILE' again")
+    throw CommandError(.restoreUnfinished(directory: path))
   }
 }

@@ -21,7 +21,7 @@ struct ClusterConversionRunner {
   init(start: ClusterStart) throws {
     self.start = start
     old = try ClusterPlan.existing(in: start.folder)
-    if old.membership != nil { try start.folder.requireNoCluster() }
+    if old.membership != nil { try planned(try SetupPlan(start.folder).requireNoCluster) }
   }
 
   /// Returns the plan of the running multi-host cluster.
@@ -140,7 +140,7 @@ struct ClusterConversionRunner {
     let store = try store(of: plan)
     try await store.closing {
       for name in names {
-        _ = try await store.client.txn(TxnRequest(success: HostStore.deletions(ofNode: name)))
+        try await store.commit([.deleteNode(name: name)])
         start.steps.done("node \(name)", "removed")
       }
     }

@@ -47,7 +47,7 @@ struct HostChangeRunner {
     }
     var observed = HostChange.Observed(
       host: membership.host,
-      hosts: try HostHistory(in: folder, adding: ClusterRecords())
+      hosts: try HostHistory(in: folder)
         .includingMissing(membership.servers),
       addresses: all.filter { $0 == likely } + all.filter { $0 != likely })
     observed.reserved = plan.reservedAddresses
@@ -155,7 +155,7 @@ struct HostChangeRunner {
     let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
     try await store.closing {
       if !host.roles.contains(.node) {
-        _ = try await store.client.txn(TxnRequest(success: HostStore.deletions(ofNode: host.name)))
+        try await store.commit([.deleteNode(name: host.name)])
       } else if host.roles.contains(.controlPlane), start.change.roles != nil {
         try await ControlPlaneLabel(loop: loop)
           .add(toNode: host.name, ObjectAccess(client: store.client))

@@ -38,7 +38,7 @@ extension HostStore {
 
   /// The store itself refuses a change that would lose quorum.
   private func changeMember(of current: Host, to wanted: Host) async throws {
-    guard let member = try await member(of: current) else { return }
+    guard let member = try await members(for: current).entry else { return }
     let url = ClusterPlan.Member(of: wanted).peerURL(at: wanted.address)
     do throws(StoreError) {
       if !wanted.roles.contains(.store) {

@@ -24,6 +24,7 @@ actor HostAgent: LoopActor {
   private var certificateRest: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
+  private var rotationHosts = RotationPlan.Hosts()
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
   private var lastComplaints: [Job: String] = [:]
@@ -42,6 +43,7 @@ actor HostAgent: LoopActor {
     case processes = "restart processes with the current store and API server addresses"
     case settings = "apply the cluster settings or report their status"
     case removal = "check whether this host was removed"
+    case restoreNotice = "notify the servers that a restore has replaced"
   }
 
   /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
@@ -100,6 +102,7 @@ actor HostAgent: LoopActor {
     case .certificates: return try await renewCertificates(hasNews: hasNews)
     case .settings: return try await applySettings()
     case .removal: return try await checkRemoval()
+    case .restoreNotice: return try await RestoreNotice(directory: folder, loop: loop).send()
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)
       for name in try await ProcessReplacement(plan: plan, folder: folder, loop: loop)
@@ -148,7 +151,8 @@ actor HostAgent: LoopActor {
     async throws
   {
     var records = first
-    var known = try await take(records, from: client, of: plan, after: nil)
+    var saved = Saved()
+    try await apply(records, from: HostStore(client), of: plan, &saved)
     if let own = try ProcessIdentity.current() {
       try Files.update(folder.keeperSession, to: own.line)
     }
@@ -161,7 +165,7 @@ actor HostAgent: LoopActor {
       let batch = try await batches.next(isolation: self)
     {
       records.apply(batch.events)
-      known = try await take(records, from: client, of: plan, after: known)
+      try await apply(records, from: HostStore(client), of: plan, &saved)
     }
   }
 
@@ -190,16 +194,60 @@ actor HostAgent: LoopActor {
     return .zero
   }
 
-  private struct Known {
-    let servers: HostList
-    let authorities: SharedAuthorities?
+  /// What the current watch has written to the host's files.
+  private struct Saved {
+    var servers: HostList?
+    var authorities: SharedAuthorities?
   }
 
-  private func take(
-    _ records: ClusterRecords, from client: StoreClient, of plan: ClusterPlan, after known: Known?
-  ) async throws -> Known? {
-    let store = HostStore(client)
-    let history = try HostHistory(in: folder, adding: records)
+  /// Performs the steps of `HostAgentPlan`.
+  private func apply(
+    _ records: ClusterRecords, from store: HostStore, of plan: ClusterPlan, _ saved: inout Saved
+  ) async throws {
+    let membership = try plan.requireMembership()
+    var observed = HostAgentPlan(
+      host: membership.host, servers: membership.servers, history: try HostHistory(in: folder),
+      records: records.hosts)
+    observed.hasNewAuthorities = records.authorities != saved.authorities
+    observed.savedServers = saved.servers
+    let own = try SharedAuthorities.kept(in: folder)
+    if let own, let stored = records.authorities {
+      observed.hasLaterAuthorities = own.generation > stored.generation
+    }
+    for step in observed.steps {
+      switch step {
+      case .saveHistory(let history): try save(history, of: plan)
+      case .register(let step):
+        do {
+          let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+          let change = try await registration.perform(step, records, store)
+          logger.warn(change)
+        } catch let rejected as HostRegistration.Rejected {
+          try stopHost(because: rejected.message)
+        }
+      case .saveAuthorities:
+        try records.authorities?.keep(in: folder)
+        saved.authorities = records.authorities
+        wake(.certificates)
+      case .uploadAuthorities: if let own { try await store.upload(own) }
+      case .saveServers(let servers):
+        try save(servers, own: membership.host)
+        saved.servers = servers
+      case .publishRecords: try publish(records, of: plan)
+      case .repeatRemoval(let writes):
+        do {
+          _ = try await store.commit(writes.flatMap(\.operations), ifUnchangedSince: records)
+        } catch {
+          // The history still applies, and the next change or connection tries again.
+          logger.warn(
+            "failed to save the list of removed hosts in the store; will retry",
+            ["error": "\(error)"])
+        }
+      }
+    }
+  }
+
+  private func save(_ history: HostHistory, of plan: ClusterPlan) throws {
     do {
       try history.save(in: folder)
       try HostDenyLists(plan: plan, folder: folder).write()
@@ -208,52 +256,23 @@ actor HostAgent: LoopActor {
         "failed to save the cluster's host list and the revoked certificates",
         ["error": failure.message])
     }
-    do {
-      let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
-      if try await registration.ensure(in: records, store) {
-        logger.warn(
-          "registered this host again because it was missing from the cluster's host list")
-        return known
-      }
-      if try await registration.updateRecord(in: records, store, isStarting: false) {
-        logger.info("updated this host's address and roles in the cluster's host list")
-        return known
-      }
-    } catch let rejected as HostRegistration.Rejected {
-      try stopHost(because: rejected.message)
-      return known
-    }
-    let now = Known(
-      servers: history.excludingRemoved(records.roster).servers, authorities: records.authorities)
-    // The first host's `init` has yet to write it.
-    guard !now.servers.hosts.isEmpty else { return known }
-    try apply(now, on: try plan.requireMembership().host, after: known)
-    latestRecords = records
-    wake(.settings)
-    do {
-      if plan.roles.isServer { try await store.restoreRemovals(of: history, in: records) }
-    } catch {
-      // The history still applies, and the next change or connection tries again.
-      logger.warn(
-        "failed to save the list of removed hosts in the store; will retry", ["error": "\(error)"])
-    }
-    return now
   }
 
-  private func apply(_ now: Known, on own: Host, after known: Known?) throws {
-    if now.authorities != known?.authorities {
-      try now.authorities?.keep(in: folder)
-      wake(.certificates)
-    }
-    if now.servers != known?.servers {
-      try Membership.keep(now.servers, in: folder)
-      updatePeers?(
-        now.servers.hosts(with: .controlPlane, beside: own.name).map(
-          \.address))
-      wake(.processes)
-      // The kubeconfig lists them.
-      wake(.certificates)
-    }
+  private func save(_ servers: HostList, own: Host) throws {
+    try Membership.keep(servers, in: folder)
+    updatePeers?(servers.hosts(with: .controlPlane, beside: own.name).map(\.address))
+    wake(.processes)
+    // The kubeconfig lists the API servers.
+    wake(.certificates)
+  }
+
+  private func publish(_ records: ClusterRecords, of plan: ClusterPlan) throws {
+    latestRecords = records
+    wake(.settings)
+    guard plan.roles.contains(.controlPlane) else { return }
+    let hosts = try records.rotationHosts(of: plan, in: folder)
+    if hosts.pending.isEmpty != rotationHosts.pending.isEmpty { wake(.certificates) }
+    rotationHosts = hosts
   }
 
   private func applySettings() async throws -> Duration? {
@@ -272,24 +291,16 @@ actor HostAgent: LoopActor {
   private func checkRemoval() async throws -> Duration {
     let plan = try ClusterPlan.existing(in: folder)
     if try await HostRegistration(plan: plan, folder: folder, loop: loop).isRemoved() {
-      var history = try HostHistory(in: folder, adding: ClusterRecords())
-      history.record(HostList(), removed: [try plan.requireMembership().host.uid])
       try stopHost(because: "this host was removed from its cluster")
-      try history.save(in: folder)
+      try HostShutdown(directory: folder, logger: logger)
+        .recordRemoval(of: try plan.requireMembership().host)
     }
     return Self.glanceInterval
   }
 
-  /// A removed host must not go on: its pods' addresses go to the next one that joins, and nobody
-  /// tells it who has the API's address.
   private func stopHost(because reason: String) throws {
     guard !isStoppingHost else { return }
-    logger.error("stopping all cluster processes on this host", ["reason": reason])
-    // That is this program, also after its file was replaced.
-    var down = ProcessSpecification("/proc/self/exe", ["down", "--dir", folder.path])
-    down.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
-    down.newSession = true
-    _ = try Process.spawn(down)
+    try HostShutdown(directory: folder, logger: logger).start(because: reason)
     isStoppingHost = true
   }
 
@@ -315,9 +326,8 @@ actor HostAgent: LoopActor {
     if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }
     wake(.settings)
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
-    guard try upkeep.nextStep() <= Machine.wallTime() else {
-      return min(outcome.nextDue, try upkeep.nextStep())
-    }
+    let nextStep = try upkeep.nextStep(hosts: rotationHosts)
+    guard nextStep <= Machine.wallTime() else { return min(outcome.nextDue, nextStep) }
     for (door, step) in try await upkeep.rotate([]).steps {
       logger.info(step.result, ["ca": door.authority])
     }

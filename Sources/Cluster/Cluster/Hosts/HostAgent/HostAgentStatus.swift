@@ -16,7 +16,7 @@ struct HostAgentStatus {
     let held = try HeldAddress(membership).flatMap { try $0.isHere ? $0.address : nil }
     var standing = "store not reachable"
     if let records {
-      let isRemoved = records.removed.contains(host.uid)
+      let isRemoved = records.hosts.removed.contains(host.uid)
       standing = "one of \(records.roster.hosts.count) hosts"
       if records.roster[host.name]?.uid != host.uid {
         registration = isRemoved ? .removed : .missing

@@ -74,18 +74,10 @@ struct BootstrapClient {
     let body: JSONValue = [
       "host": host.json, "token": .string("\(token)"), "version": .string(ProductVersion.text),
       "publicKey": try key.map(Self.publicHalf) ?? .null,
-      "hostSecret": key == nil ? .null : .string(try hostSecret()),
+      "hostSecret": key == nil ? .null : .string(try Files.read(folder.joinSecret).text),
     ]
     return try await send(
       key == nil ? .settings : .join, body, to: "\(registrar.address)", registrar.tls)
-  }
-
-  /// Returns the secret that identifies this host if its join is interrupted and repeated.
-  private func hostSecret() throws -> String {
-    if !Files.exists(folder.joinSecret) {
-      try Files.update(folder.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
-    }
-    return try Files.read(folder.joinSecret).text
   }
 
   // MARK: - With the host's certificate
@@ -156,21 +148,33 @@ struct BootstrapClient {
     return leaves.count
   }
 
-  /// Tries each bootstrap server until one responds.
-  func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws -> JSONValue
+  /// Sends a `RestoreNotice`. It contains no secret, so the receiver is not verified.
+  func notify(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan) async throws
+    -> JSONValue
   {
+    try await send(.restored, body, to: "\(address)", try hostTLS(plan, verifiesServer: false))
+  }
+
+  private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
     try PKIDirectory(cluster: folder).finishReplacement(of: Leaf.hostFile)
     let own = TLSCredentials(
       certificateFile: folder.certificate(Leaf.hostFile), privateKeyFile: folder.key(Leaf.hostFile))
-    let tls: TLSContext
+    var settings = TLSSettings.client(
+      own, trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"])
+    if !verifiesServer { settings.verification = .none }
     do {
-      tls = try TLSContext(
-        .client(own, trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"]))
+      return try TLSContext(settings)
     } catch {
       throw CommandError(
         "cannot load this host's certificates: \(error)",
         advice: "run 'keelson reset --force' on this host, then rejoin with 'keelson join'")
     }
+  }
+
+  /// Tries each bootstrap server until one responds.
+  func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws -> JSONValue
+  {
+    let tls = try hostTLS(plan)
     var failures: [String] = []
     for registrar in plan.others(with: .controlPlane).shuffled() {
       do {
@@ -190,7 +194,7 @@ struct BootstrapClient {
     let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
     // `up` makes the call `registration` while the cluster may be down.
-    settings.connectTimeout = .seconds(call == .registration ? 1 : 3)
+    settings.connectTimeout = .seconds(call == .registration || call == .restored ? 1 : 3)
     let response: HTTPResponse
     do {
       response = try await HTTPClient(loop: loop, settings: settings).send(

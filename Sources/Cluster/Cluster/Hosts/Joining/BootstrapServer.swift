@@ -27,8 +27,10 @@ enum BootstrapCall: String {
   case leave
   /// A host with a certificate changes its address, or with a token also its roles.
   case change
-  /// A host with a certificate asks whether it was removed.
+  /// A host with a certificate asks whether it was removed, and whether the store has its member.
   case registration
+  /// A host with a certificate sends a `RestoreNotice`. Every host accepts this call.
+  case restored
   /// A host with a certificate gets the cluster settings, if it may apply them now.
   case lockSettings = "lock-settings"
   /// A host with a certificate stores its `HostAgentReport`, and releases the settings lock.
@@ -47,7 +49,7 @@ struct BootstrapServer: Sendable {
   /// If false, the server only reports this host's health.
   var acceptsJoins = true
 
-  private struct Refusal: Error {
+  fileprivate struct Refusal: Error {
     let message: String
   }
 
@@ -55,7 +57,9 @@ struct BootstrapServer: Sendable {
     if request.path == HealthEndpoint.path {
       return await HealthEndpoint(directory: folder, loop: loop).respond(to: request)
     }
-    guard acceptsJoins else { return (.notFound, ["error": "this is not a control plane host"]) }
+    guard acceptsJoins || request.path == Bytes(BootstrapCall.restored.path) else {
+      return (.notFound, ["error": "this is not a control plane host"])
+    }
     guard request.method == "POST", request.path.hasPrefix("/v1/"),
       let call = BootstrapCall(rawValue: request.path.dropFirst(4).text),
       let body = try? JSONValue(parsing: request.body)
@@ -107,10 +111,11 @@ struct BootstrapServer: Sendable {
         logger.info("host left the cluster", ["host": host.name])
         return [:]
       case .change: return try await change(body, from: client, plan, store)
-      case .registration:
-        let removed = try HostHistory(in: folder, adding: ClusterRecords()).removed
-        let groups = peer?.organizations ?? []
-        return ["isRemoved": .bool(removed.contains { groups.contains(Leaf.group(ofUID: $0)) })]
+      case .registration: return try await registration(body, of: try HostCertificate(peer), store)
+      case .restored:
+        guard try !isRemoved(try HostCertificate(peer)) else { return [:] }
+        try await RestoreNotice(directory: folder, loop: loop).receive(body, logger: logger)
+        return [:]
       case .lockSettings:
         let host = try await registeredHost(of: peer, store)
         return ["settings": try await store.lockSettings(for: host, keyIn: folder)?.json ?? .null]
@@ -127,7 +132,22 @@ struct BootstrapServer: Sendable {
   {
     let records = try await store.records()
     let hosts = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
-    return try Self.host(of: peer, in: hosts)
+    return try HostCertificate(peer).host(in: hosts)
+  }
+
+  private func isRemoved(_ peer: HostCertificate) throws -> Bool {
+    try !HostHistory(in: folder).removed.isDisjoint(with: peer.uids)
+  }
+
+  private func registration(_ body: JSONValue, of peer: HostCertificate, _ store: HostStore)
+    async throws -> JSONValue
+  {
+    if try isRemoved(peer) { return ["isRemoved": true] }
+    guard body["checksMember"]?.bool == true else { return ["isRemoved": false] }
+    let host = try peer.host(in: try await store.records().allHosts(historyIn: folder))
+    return [
+      "isRemoved": false, "hasMember": .bool(try await store.members(for: host).entry != nil),
+    ]
   }
 
   private func change(
@@ -192,21 +212,14 @@ struct BootstrapServer: Sendable {
       throw Refusal(
         message: "\(applicant.name) is a DNS name of the API server: use a different --name")
     }
-    // Every host can read the uids, but only the one that knows the secret can repeat its join.
     let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
-    let hasNode = try await store.hasNode(applicant.name)
+    var request = JoinRequest(applicant: applicant, podRange: plan.nodeSettings.clusterRange)
+    (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
+    request.hasNode = try await store.hasNode(applicant.name)
     let host = try await store.update { records in
-      let history = try HostHistory(in: folder, adding: records)
-      // The uid of a removed host is never used again.
-      var uid = applicant.name
-      repeat {
-        let digest = Digest.hash(Bytes(joining: [Bytes(uid + "/"), secret]), .sha256)
-        uid = String(Hex.encode(digest).prefix(Host.uidLength))
-      } while history.removed.contains(uid)
-      return try history.includingMissing(records.roster).admit(
-        applicant, as: uid, podRange: plan.nodeSettings.clusterRange,
-        apiAddress: plan.membership?.apiAddress,
-        replacing: grant.replaced, hasNode: hasNode)
+      try request.record(in: records.roster, history: HostHistory(in: folder, adding: records)) {
+        Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
+      }
     }
     let records = try await store.records()
     var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
@@ -230,29 +243,28 @@ struct BootstrapServer: Sendable {
     do throws(StoreError) {
       records = try await store.records()
     } catch {
-      // The store may be waiting for this very member.
       let servers = plan.membership?.servers ?? HostList()
-      guard servers[peer?.commonName ?? ""] != nil else { throw error }
-      let host = try Self.host(of: peer, in: servers)
+      guard
+        let host = try HostCertificate(peer).server(in: servers, history: HostHistory(in: folder))
+      else { throw error }
       return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
     }
     let roster = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
-    if let node = Host(body["host"]), node.roles == .node, roster[node.name]?.uid != node.uid {
-      // The certificate proves the name and the uid.
-      _ = try Self.host(of: peer, in: HostList([node]))
-      guard node.objection == nil, node.address != plan.membership?.apiAddress,
-        plan.nodeSettings.clusterRange.part(node.podRangeIndex, prefixLength: 24) != nil
-      else { throw Refusal(message: "the host's address or pod range is invalid") }
+    switch try HostCertificate(peer).renewal(
+      claiming: Host(body["host"]), in: roster, podRange: plan.nodeSettings.clusterRange,
+      apiAddress: plan.membership?.apiAddress)
+    {
+    case .register(let node):
       try await store.registerAgain(node, historyIn: folder)
       logger.info("host registered again", ["host": node.name, "address": node.address])
       return .object(try papers(of: node, for: key, plan, roster, records.authorities))
+    case .issue(let host):
+      if host.roles == .node, try await !store.hasNode(host.name) {
+        throw Refusal(
+          message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
+      }
+      return .object(try papers(of: host, for: key, plan, roster, records.authorities))
     }
-    let host = try Self.host(of: peer, in: roster)
-    if host.roles == .node, try await !store.hasNode(host.name) {
-      throw Refusal(
-        message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
-    }
-    return .object(try papers(of: host, for: key, plan, roster, records.authorities))
   }
 
   /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
@@ -284,23 +296,22 @@ struct BootstrapServer: Sendable {
     return papers
   }
 
-  private static func host(of peer: CertificateIdentity?, in roster: HostList) throws -> Host {
-    guard let peer else { throw Refusal(message: "this request requires a host certificate") }
-    guard let host = roster[peer.commonName],
-      peer.organizations.contains(Leaf.group(ofUID: host.uid))
-    else {
-      throw Refusal(
-        message: "the host \(peer.commonName) was removed: run 'keelson reset', then join again")
-    }
-    return host
-  }
-
   private static func publicKey(in body: JSONValue) throws -> PublicKey {
     do {
       return try PublicKey(pem: Bytes(body["publicKey"]?.string ?? ""))
     } catch {
       throw Refusal(message: "the publicKey in the request is invalid: \(error)")
     }
+  }
+}
+
+extension HostCertificate {
+  fileprivate init(_ peer: CertificateIdentity?) throws {
+    guard let peer else {
+      throw BootstrapServer.Refusal(message: "this request requires a host certificate")
+    }
+    let uids = peer.organizations.compactMap { $0.removingPrefix(Leaf.group(ofUID: "")) }
+    self.init(name: peer.commonName, uids: uids.map { String($0) })
   }
 }
 

@@ -57,19 +57,12 @@ extension FlagSet {
   }
 }
 
-extension ClusterDirectory {
-  func requireNoCluster() throws {
-    guard let plan = try ClusterPlan.read(self) else { return }
-    guard let host = plan.membership?.host else {
-      throw CommandError(
-        "\(path) already contains a single-host cluster",
-        advice: "to let other hosts join that cluster, run 'keelson init --convert'; to delete it "
-          + "and its data, run 'keelson down --purge'")
-    }
-    throw CommandError(
-      "this host is already in a cluster, under the name \(host.name)",
-      advice: "run 'keelson up' to start it, or 'keelson reset' to leave the cluster; to change "
-        + "its address or roles, see 'keelson help host-changes'")
+extension SetupPlan {
+  init(_ directory: ClusterDirectory) throws {
+    self.init(directory: directory.path)
+    let present = try ClusterPlan.read(directory)
+    (hasCluster, presentName) = (present != nil, present?.membership?.host.name)
+    hasJoinSecret = Files.exists(directory.joinSecret)
   }
 }
 
@@ -79,12 +72,19 @@ private func createCluster(_ values: FlagValues, _ start: ClusterStart) async th
   var plan = try firstPlan(values)
   try start.preflight()
   let lock = try start.takeLock()
-  try folder.requireNoCluster()
+  let steps = try planned(try SetupPlan(folder).initSteps)
   try HostPreflight(plan: plan, folder: folder).run(towards: nil)
   try await plan.requireUnusedAPIAddress(loop: start.loop)
   plan.sharesFolder = try !folder.foreignPaths().isEmpty
-  try plan.shareAuthorities(in: folder)
-  try Files.replace(folder.clusterFile, with: plan.encoded)
+  for step in steps {
+    switch step {
+    case .deleteJoinFiles:
+      try folder.deleteKeys()
+      for path in [folder.serversFile, folder.joinSecret] { try Files.removeTree(path) }
+    case .createAuthorities: try plan.shareAuthorities(in: folder)
+    case .savePlan: try Files.replace(folder.clusterFile, with: plan.encoded)
+    }
+  }
   return try await start.run(holding: lock)
 }
 

@@ -39,7 +39,7 @@ extension Command {
   }
 }
 
-/// One run of `keelson join`. The cluster hears of the host only once nothing is missing on it.
+/// One run of `keelson join`. The host is registered only after its preflight checks have passed.
 private struct Joining {
   let steps = Steps()
   private let values: FlagValues
@@ -77,7 +77,7 @@ private struct Joining {
     let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
     try start.preflight()
     let lock = try start.takeLock()
-    try folder.requireNoCluster()
+    let joinSteps = try planned(try SetupPlan(folder).joinSteps)
     let client = BootstrapClient(folder: folder, loop: loop)
     let registrar = try await client.discover(at: address, for: token)
     steps.done("cluster", "verified the CA of \(registrar.address) against the token")
@@ -88,28 +88,45 @@ private struct Joining {
     steps.done("host", "preflight checks passed")
 
     let key = try PrivateKey.generate()
-    let papers = try await client.apply(as: applicant, by: token, key: key, at: registrar)
-    guard let host = Host(papers["host"]) else {
+    var (plan, response) = (try plan(offer, for: applicant), JSONValue.null)
+    for step in joinSteps {
+      switch step {
+      case .createSecret:
+        try Files.update(folder.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
+      case .requestAdmission:
+        response = try await client.apply(as: applicant, by: token, key: key, at: registrar)
+        plan = try admittedPlan(offer, response)
+      case .deleteKeys: try folder.deleteKeys()
+      case .saveResponse: try save(response, key: key, in: &plan)
+      case .savePlan: try Files.replace(folder.clusterFile, with: plan.encoded)
+      case .deleteSecret: try Files.removeTree(folder.joinSecret)
+      }
+    }
+    let name = applicant.name
+    steps.done(
+      "admitted", plan.nodes.isEmpty ? name : "\(name), pods \(plan.podRanges(ofNode: 0).commaList)"
+    )
+    return try await start.run(holding: lock)
+  }
+
+  private func admittedPlan(_ offer: JSONValue, _ response: JSONValue) throws -> ClusterPlan {
+    guard let host = Host(response["host"]) else {
       throw CommandError("cannot join the cluster: the control plane host sent an invalid response")
     }
     var plan = try plan(offer, for: host)
-    plan.membership?.servers = HostList(papers["servers"]) ?? HostList()
+    plan.membership?.servers = HostList(response["servers"]) ?? HostList()
     plan.sharesFolder = try !folder.foreignPaths().isEmpty
-    // An attempt that was cut short may have left the CAs of another cluster.
-    try Files.removeTree(folder.pki)
-    if let clusterKey = papers["clusterKey"]?.string {
+    return plan
+  }
+
+  private func save(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan) throws {
+    if let clusterKey = response["clusterKey"]?.string {
       try Files.update(folder.clusterKey, to: Bytes(clusterKey))
     }
-    _ = try client.keep(papers, for: key, of: plan)
-    if let settings = ClusterSettings(papers["clusterSettings"]) {
+    _ = try BootstrapClient(folder: folder, loop: loop).keep(response, for: key, of: plan)
+    if let settings = ClusterSettings(response["clusterSettings"]) {
       try HostSettings(folder: folder).adopt(settings, in: &plan)
     }
-    try Files.replace(folder.clusterFile, with: plan.encoded)
-    try Files.removeTree(folder.joinSecret)
-    steps.done(
-      "admitted",
-      plan.nodes.isEmpty ? host.name : "\(host.name), pods \(plan.podRanges(ofNode: 0).commaList)")
-    return try await start.run(holding: lock)
   }
 
   private func plan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
@@ -120,5 +137,14 @@ private struct Joining {
     plan.place(membership)
     if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }
     return plan
+  }
+}
+
+extension ClusterDirectory {
+  /// Deletes the keys and certificates, except for the store encryption key that the user provides.
+  func deleteKeys() throws {
+    for name in try Files.list(pki) where "pki/" + name != RestoredFiles.encryptionKey {
+      try Files.removeTree("\(pki)/\(name)")
+    }
   }
 }

@@ -28,7 +28,7 @@ extension Command {
     flags.declare(
       "replace", .text,
       help: "name of an existing host that the joining host replaces; the token then works only "
-        + "once")
+        + "once, and --roles defaults to that host's roles")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
@@ -37,9 +37,12 @@ extension Command {
         throw BadFlag("--ttl: must be between 1s and 8760h")
       }
       let tokens = Tokens(plan: plan, folder: folder, loop: loop)
-      say(
-        try await tokens.joinCommand(
-          roles: try values.roles(), lasting: time, replacing: values.givenText("replace")))
+      let name = values.givenText("replace")
+      var roles = try values.roles()
+      if let name, !values.isGiven("roles") {
+        roles = try await tokens.store().records().allHosts(historyIn: folder)[name]?.roles ?? roles
+      }
+      say(try await tokens.joinCommand(roles: roles, lasting: time, replacing: name))
       return 0
     }
   }

@@ -29,6 +29,9 @@ struct HostSettingsUpdate {
     var report = stored ?? HostAgentReport(version: "")
     report.version = ProductVersion.text
     report.hasHostCertificates = try hasHostCertificates()
+    let upkeep = HostUpkeep(plan: plan, folder: folder, loop: loop)
+    report.authoritiesGeneration =
+      try records.authorities.flatMap { try upkeep.hasApplied($0) ? $0.generation : nil } ?? 0
     var attempt: HostAgentReport.State?
     if records.settings != nil {
       let (applied, values) = (try local.applied(), try local.values(in: plan))

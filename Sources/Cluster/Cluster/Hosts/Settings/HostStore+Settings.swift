@@ -90,10 +90,9 @@ extension HostStore {
   /// Stores a host's report, and releases the settings lock if that host has it.
   func save(_ report: HostAgentReport, of host: Host) async throws {
     let lock = ClusterRecords.settingsLockKey
-    let put = RequestOp(
-      request: .put(PutRequest(key: Self.reportKey(of: host), value: Bytes(report.json.text()))))
+    let put = HostRecords.Write.putReport(uid: host.uid, report).operations
     let isHolder = Compare(target: .value, key: lock, targetUnion: .value(Bytes(host.uid)))
     _ = try await client.txn(
-      TxnRequest(compare: [isHolder], success: [put, Self.deletion(lock)], failure: [put]))
+      TxnRequest(compare: [isHolder], success: put + [.delete(lock)], failure: put))
   }
 }

@@ -15,6 +15,7 @@ public struct RestoreObservation: Hashable, Sendable {
   /// The flags `--yes` and `--force`.
   public var isConfirmed = false
   public var isForced = false
+  public var bug: LifecycleBug?
 
   public init(manifest: BackupManifest, now: WallTime) {
     (self.manifest, self.now) = (manifest, now)
@@ -55,7 +56,11 @@ public enum RestorePlan {
     let isRepeated =
       observed.journal?.archive == manifest.identifier && observed.presentCluster != nil
     // The cluster may already have accepted writes, which a second installation would discard.
-    if isRepeated, observed.journal?.isInstalled == true { return [.startCluster, .removeJournal] }
+    if isRepeated, observed.journal?.isInstalled == true,
+      !observed.bug.is(.restoreRepeatsInstallation)
+    {
+      return [.startCluster, .removeJournal]
+    }
     guard observed.respondingHosts.isEmpty || observed.isForced else {
       throw .serversRespond(observed.respondingHosts)
     }
@@ -72,5 +77,11 @@ public enum RestorePlan {
     steps += [.writeJournal(started), .installFiles, .replaceStore]
     if observed.isMultiHost { steps.append(.updateHosts) }
     return steps + [.writeJournal(installed), .startCluster, .removeJournal]
+  }
+
+  /// Returns the generation for the CAs of the restored store. Hosts may have CAs from after the
+  /// backup, and replace them only by a later generation, so it follows the clock.
+  public static func authoritiesGeneration(after known: Int64, at now: WallTime) -> Int64 {
+    max(min(known, .max - 1) + 1, now.milliseconds)
   }
 }

@@ -75,4 +75,10 @@ extension HostHistory {
     record(HostList(), removed: uids)
     for host in hosts where !hasHost(named: host.name) { record(HostList([host]), removed: []) }
   }
+
+  /// Adds the hosts in this host's other files, and then the history in a backup.
+  public mutating func addUnknown(_ hosts: [Host], backup: HostHistory) {
+    addUnknown(hosts, removed: backup.removed)
+    addUnknown(backup.includingMissing(HostList()).hosts)
+  }
 }

@@ -1,0 +1,19 @@
+import ClusterCore
+import CommandKit
+
+/// Returns the decision of a lifecycle plan, and throws its refusal as a `CommandError`.
+func planned<Decision>(_ decide: () throws -> Decision) throws -> Decision {
+  do {
+    return try decide()
+  } catch let error as LifecycleError {
+    throw CommandError(error)
+  } catch let error as HostChangeError {
+    throw CommandError(error)
+  }
+}
+
+extension CommandError {
+  init(_ error: LifecycleError) {
+    self.init(error.message, advice: error.advice)
+  }
+}

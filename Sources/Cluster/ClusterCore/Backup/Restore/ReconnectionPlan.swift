@@ -1,0 +1,17 @@
+/// The steps of `keelson up --server`, after the host has fetched the current server list.
+public enum ReconnectionPlan {
+  public enum Step: Hashable, Sendable {
+    case stopHost
+    /// The host agent may have written the old server list again before it stopped.
+    case fetchServers
+    case moveMemberDataAside
+    /// Restarts the host agent, and the processes that have the old server addresses.
+    case restartComponents
+  }
+
+  /// `member` is nil if the host has no member, or if the store has no other one.
+  public static func steps(member: MemberPlan?) -> [Step] {
+    guard let member, member.entry == nil else { return [.restartComponents] }
+    return [.stopHost, .fetchServers, .moveMemberDataAside]
+  }
+}

@@ -1,0 +1,27 @@
+public import Base
+public import JSON
+
+/// The servers from before a restore. The restored host tells them of the restore, because a
+/// majority of the old members could otherwise return and run as a second cluster.
+public struct ReplacedServers: Hashable, Sendable {
+  private var hosts: [Host]
+
+  public init(_ json: JSONValue? = .none) {
+    hosts = HostList(json)?.hosts ?? []
+  }
+
+  public var json: JSONValue { HostList(hosts).json }
+
+  public var addresses: [IPv4Address] { hosts.map(\.address) }
+
+  /// Adds the servers among `old`. A repeated restore no longer knows those that it has removed.
+  public mutating func add(_ old: [Host], bug: LifecycleBug? = nil) {
+    guard !bug.is(.restoreKeepsOldServers) else { return }
+    hosts += old.filter { $0.roles.isServer && !addresses.contains($0.address) }
+  }
+
+  /// Forgets the hosts whose address now belongs to a serving host.
+  public mutating func update(servers: HostList) {
+    hosts.removeAll { host in servers.hosts.contains { $0.address == host.address } }
+  }
+}

@@ -1,0 +1,96 @@
+public import Base
+
+/// The store's records of a cluster's hosts, and the transactions that change them.
+public struct HostRecords: Hashable, Sendable {
+  private var hosts: [String: Host] = [:]
+  /// The uids that have a tombstone, and whether that contains a revocation.
+  private var tombstones: [String: Bool] = [:]
+  /// By uid.
+  public private(set) var revocations: [String: HostRevocation] = [:]
+  /// By uid.
+  public private(set) var reports: [String: HostAgentReport] = [:]
+  /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
+  /// Older releases write no tombstones.
+  public private(set) var removed: Set<String> = []
+
+  /// One change to the store.
+  public enum Write: Hashable, Sendable {
+    case putHost(Host)
+    case deleteHost(name: String)
+    case putReport(uid: String, HostAgentReport)
+    case deleteReport(uid: String)
+    case putTombstone(uid: String, HostRevocation?)
+    case deleteNode(name: String)
+  }
+
+  public init() {}
+
+  public var list: HostList { HostList(Array(hosts.values)) }
+
+  public mutating func apply(_ write: Write) {
+    switch write {
+    case .putHost(let host): hosts[host.name] = host
+    case .deleteHost(let name): hosts[name] = nil
+    case .putReport(let uid, let report): reports[uid] = report
+    case .deleteReport(let uid): reports[uid] = nil
+    case .putTombstone(let uid, let revocation):
+      tombstones[uid] = revocation != nil || tombstones[uid] == true
+      removed.insert(uid)
+      if let revocation { revocations[uid] = revocation }
+    case .deleteNode: break
+    }
+  }
+
+  /// Records a removal that has no tombstone, given the host list before a batch of watch events.
+  public mutating func detectRemoval(since before: HostList, at now: WallTime) {
+    guard let host = before.host(removedIn: list) else { return }
+    removed.insert(host.uid)
+    // A replacement has received its certificates by now, and the revocation could include them.
+    if revocations[host.uid] == nil, hosts[host.name] == nil {
+      revocations[host.uid] = HostRevocation(of: host, at: now)
+    }
+  }
+
+  // MARK: - Transactions
+
+  /// Returns the transaction that stores a host. It revokes an earlier host of the same name.
+  public func writes(storing host: Host, at now: WallTime) -> [Write] {
+    guard let old = hosts[host.name], old.uid != host.uid else { return [.putHost(host)] }
+    return [
+      .putHost(host), .deleteReport(uid: old.uid),
+      .putTombstone(uid: old.uid, HostRevocation(of: old, at: now)),
+    ]
+  }
+
+  /// Returns the transaction that removes a host. The tombstone is its last write.
+  public static func writes(
+    removing host: Host, _ revocation: HostRevocation?, keepsNode: Bool = false
+  ) -> [Write] {
+    [.deleteHost(name: host.name), .deleteReport(uid: host.uid)]
+      + (host.roles.contains(.node) && !keepsNode ? [.deleteNode(name: host.name)] : [])
+      + [.putTombstone(uid: host.uid, revocation)]
+  }
+
+  /// Returns the next transaction that repeats a removal which a restore has undone. It is empty
+  /// if the store has all removals of the history.
+  public func writes(repeatingRemovalOf history: HostHistory) -> [Write] {
+    if let host = list.hosts.first(where: { history.removed.contains($0.uid) }) {
+      // A host that has replaced this one continues to use the Node.
+      return Self.writes(
+        removing: host, history.revocations[host.uid], keepsNode: history.hasHost(named: host.name))
+    }
+    let missing =
+      history.removed.filter { tombstones[$0] == nil }
+      .union(history.revocations.keys.filter { tombstones[$0] != true })
+    return missing.min().map { [.putTombstone(uid: $0, history.revocations[$0])] } ?? []
+  }
+}
+
+extension HostHistory {
+  /// Adds the hosts, removals and revocations that the store has.
+  public mutating func record(_ records: HostRecords) {
+    let list = records.list
+    record(list, removed: records.removed)
+    record(records.revocations, hosts: list, reports: records.reports)
+  }
+}

@@ -1,0 +1,53 @@
+/// The steps that a host agent takes whenever the store's records change.
+public struct HostAgentPlan: Hashable, Sendable {
+  private let registration: RegistrationPlan
+  private let records: HostRecords
+  /// Whether the store's CAs differ from those that this watch has saved.
+  public var hasNewAuthorities = true
+  /// Whether this host's CAs have a later generation than the store's.
+  public var hasLaterAuthorities = false
+  /// The server list that this watch has saved.
+  public var savedServers: HostList?
+
+  public enum Step: Hashable, Sendable {
+    /// Saves the history, and the deny lists that follow from it.
+    case saveHistory(HostHistory)
+    /// The change that this step makes to the store causes the next plan.
+    case register(RegistrationPlan.Step)
+    case saveAuthorities
+    /// Stores this host's CAs if they are still later than the store's.
+    case uploadAuthorities
+    case saveServers(HostList)
+    /// Passes the records to the jobs that apply the settings and rotate the CAs.
+    case publishRecords
+    /// Commits the writes unless the records have changed, which causes the next plan.
+    case repeatRemoval([HostRecords.Write])
+  }
+
+  /// `servers` and `history` are the host's files.
+  public init(host: Host, servers: HostList, history: HostHistory, records: HostRecords) {
+    var history = history
+    history.record(records)
+    registration = RegistrationPlan(
+      host: host, servers: servers, list: records.list, history: history)
+    self.records = records
+  }
+
+  public var steps: [Step] {
+    let history = registration.history
+    var steps: [Step] = [.saveHistory(history)]
+    if let step = registration.stepWhileRunning { return steps + [.register(step)] }
+    let servers = history.excludingRemoved(registration.list).servers
+    // The first host has not finished `init`.
+    guard !servers.hosts.isEmpty else { return steps }
+    if hasLaterAuthorities, registration.host.roles.contains(.controlPlane) {
+      steps.append(.uploadAuthorities)
+    }
+    if hasNewAuthorities { steps.append(.saveAuthorities) }
+    if servers != savedServers { steps.append(.saveServers(servers)) }
+    steps.append(.publishRecords)
+    guard registration.host.roles.isServer else { return steps }
+    let writes = records.writes(repeatingRemovalOf: history)
+    return writes.isEmpty ? steps : steps + [.repeatRemoval(writes)]
+  }
+}

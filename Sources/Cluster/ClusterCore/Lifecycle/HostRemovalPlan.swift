@@ -1,0 +1,71 @@
+import Base
+
+/// The checks and steps of `keelson reset` and `keelson hosts remove`.
+public enum HostRemovalPlan {
+  /// One change to the store.
+  public enum StoreStep: Hashable, Sendable {
+    case removeMember
+    /// Commits `HostRecords.writes(removing:_:keepsNode:)`.
+    case deleteRecords
+  }
+
+  /// One effect of `keelson reset`.
+  public enum ResetStep: Hashable, Sendable {
+    /// Stops everything except the member, whose vote the removal may need.
+    case stopComponents
+    /// Applies `storeSteps` with this host's own credentials.
+    case remove(Host)
+    /// Has a control plane host apply `storeSteps`.
+    case requestRemoval(Host)
+    case stopStore
+    case deleteFiles
+  }
+
+  /// The record goes last, because only a listed host can be removed again after an interruption.
+  public static func storeSteps(bug: LifecycleBug? = nil) -> [StoreStep] {
+    bug.is(.removalDeletesRecordFirst)
+      ? [.deleteRecords, .removeMember] : [.removeMember, .deleteRecords]
+  }
+
+  /// Returns the record that `keelson hosts remove` on the host `own` removes.
+  public static func record(named name: String, in list: HostList, own: Host, isRunning: Bool)
+    throws(LifecycleError) -> Host
+  {
+    if name == own.name { throw .removalOfLocalHost(name) }
+    let host = try removable(name, in: list)
+    if isRunning { throw .removalOfRunningHost(name) }
+    return host
+  }
+
+  /// Returns the record that `keelson reset` removes, or nil if the cluster has removed it already.
+  public static func record(leaving own: Host, in list: HostList) throws(LifecycleError) -> Host? {
+    list.contains(own) ? try removable(own.name, in: list) : nil
+  }
+
+  /// `record` is nil if the cluster is not told of the reset.
+  public static func resetSteps(of own: Host?, record: Host?) -> [ResetStep] {
+    let removal: ResetStep? = record.map {
+      own?.roles.isServer == true ? .remove($0) : .requestRemoval($0)
+    }
+    return [.stopComponents, removal, .stopStore, .deleteFiles].compactMap(\.self)
+  }
+
+  /// Returns a warning if the store tolerates fewer failures without the host.
+  public static func toleranceWarning(removing host: Host, from list: HostList) -> String? {
+    let remaining = list.servers.hosts(with: .store, beside: host.name).count
+    guard host.roles.contains(.store), host.isServing, remaining > 0, remaining.isMultiple(of: 2)
+    else { return nil }
+    let tolerated = remaining / 2 - 1
+    return "Warning: the store now has \(remaining) members, and tolerates "
+      + (tolerated == 0 ? "no failure" : "the failure of only \(tolerated)")
+      + ". Add a host with the store role."
+  }
+
+  private static func removable(_ name: String, in list: HostList) throws(LifecycleError) -> Host {
+    do {
+      return try list.checkRemoval(of: name)
+    } catch {
+      throw .removalRefused(error)
+    }
+  }
+}

@@ -1,0 +1,68 @@
+public import Base
+
+/// The reason why a lifecycle command does not continue.
+public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
+  case singleHostClusterExists(directory: String)
+  case alreadyJoined(host: String)
+  case hostRemoved(String)
+  /// The store does not list the member whose data this host has.
+  case memberOutdated(String, server: IPv4Address?)
+  case memberDataMissing(directory: String)
+  case restoreUnfinished(directory: String)
+  case notRunning
+  case removalOfLocalHost(String)
+  case removalOfRunningHost(String)
+  case removalRefused(HostList.Refusal)
+  /// These hosts have not applied the previous step of a CA rotation.
+  case rotationPending(hosts: [String])
+
+  public var description: String { advice.isEmpty ? message : "\(message); \(advice)" }
+
+  public var message: String {
+    switch self {
+    case .singleHostClusterExists(let directory):
+      "\(directory) already contains a single-host cluster"
+    case .alreadyJoined(let host): "this host is already in a cluster, under the name \(host)"
+    case .hostRemoved(let host): "the host \(host) was removed from its cluster"
+    case .memberOutdated(let member, _):
+      "\(member) is no longer a member of the store, for example because of a restore"
+    case .memberDataMissing(let directory):
+      "\(directory) contains no data, and the store has no other member to copy it from"
+    case .restoreUnfinished(let directory): "a restore in \(directory) has not finished"
+    case .notRunning: "the cluster is not running on this host"
+    case .removalOfLocalHost(let host): "cannot remove \(host): it is the local host"
+    case .removalOfRunningHost(let host):
+      "cannot remove the host \(host): it sent a heartbeat in the last few seconds"
+    case .removalRefused(let refusal): refusal.message
+    case .rotationPending(let hosts):
+      "cannot continue the CA rotation, because these hosts have not applied the previous step "
+        + "and would lose access to the cluster: \(hosts.joined(separator: ", "))"
+    }
+  }
+
+  public var advice: String {
+    switch self {
+    case .singleHostClusterExists:
+      "to let other hosts join that cluster, run 'keelson init --convert'; to delete it "
+        + "and its data, run 'keelson down --purge'"
+    case .alreadyJoined:
+      "run 'keelson up' to start it, or 'keelson reset' to leave the cluster; to change "
+        + "its address or roles, see 'keelson help host-changes'"
+    case .hostRemoved: "run 'keelson reset' (volumes are kept), then run 'keelson join' again"
+    case .memberOutdated(_, let server):
+      "to move its data aside and rejoin, run 'keelson up --server "
+        + "\(server?.description ?? "ADDRESS")'"
+    case .memberDataMissing:
+      "mount the disk that has the data, or run 'keelson restore FILE' with a backup"
+    case .restoreUnfinished: "run 'keelson restore FILE' again"
+    case .notRunning: "run 'keelson up' to start it with this version"
+    case .removalOfLocalHost: "run 'keelson reset' to remove this host"
+    case .removalOfRunningHost:
+      "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force"
+    case .removalRefused: ""
+    case .rotationPending:
+      "start, upgrade or remove these hosts (see 'keelson status'); to continue without them, "
+        + "see --force in 'keelson help pki'"
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/// Keeps a host's record in the store, which loses it when it is restored from an older backup.
+public struct RegistrationPlan: Hashable, Sendable {
+  /// This host according to its own files.
+  public let host: Host
+  public let list: HostList
+  /// This host's history, including the store's records.
+  public let history: HostHistory
+
+  public enum Step: Hashable, Sendable {
+    /// Stores the result of `HostHistory.record(registering:in:)`.
+    case register(Host)
+    /// Renews the certificates of a node, which makes the control plane host register it. That
+    /// host's history may be more complete, so `conflict` applies only if the request fails.
+    case requestRegistration(conflict: HostList.Refusal?)
+    /// Stores `announcement(of:in:)`, which a restore has undone.
+    case announce
+    /// Stores this host's address and roles.
+    case update
+    case requestUpdate
+    /// The host is no longer part of the cluster and must not run.
+    case reject(HostList.Refusal)
+  }
+
+  /// `servers` is the host's own copy of the server list.
+  public init(host: Host, servers: HostList, list: HostList, history: HostHistory) {
+    var host = host
+    host.isServing = servers.contains(host)
+    (self.host, self.list, self.history) = (host, list, history)
+  }
+
+  /// The step for a host that the store does not list, or that was removed.
+  public var registration: Step? {
+    // The list is empty until the first host has finished `init`.
+    guard !list.hosts.isEmpty, history.registration(of: host, in: list) != .registered else {
+      return nil
+    }
+    if host.roles.isServer { return .register(host) }
+    do {
+      try history.checkRegistration(of: host, in: list)
+      return .requestRegistration(conflict: nil)
+    } catch {
+      return history.removed.contains(host.uid)
+        ? .reject(error) : .requestRegistration(conflict: error)
+    }
+  }
+
+  /// The step for the host agent. It leaves a record alone that a running command may be changing.
+  public var stepWhileRunning: Step? {
+    if let registration { return registration }
+    if let disagreement { return disagreement == .recordOutdated ? update : nil }
+    // After a restore, a store host serves again only when `keelson up` has added its member.
+    let isUndone = host.isServing && list[host.name]?.isServing == false
+    return isUndone && !host.roles.contains(.store) && host.roles.isServer ? .announce : nil
+  }
+
+  /// Returns the step for `keelson up`, whose lock excludes a concurrent change.
+  public func stepAtStart() throws(HostChangeError) -> Step? {
+    if let registration { return registration }
+    guard let disagreement, let record = list[host.name] else { return nil }
+    if disagreement == .rolesChanging { throw .rolesChanging(record.roles) }
+    return update
+  }
+
+  /// Returns the record that tells the other hosts to use a host's servers.
+  public static func announcement(of host: Host, in list: HostList) throws(LifecycleError) -> Host {
+    guard list.hosts.isEmpty || list.contains(host) else { throw .hostRemoved(host.name) }
+    var serving = host
+    serving.isServing = true
+    return serving
+  }
+
+  private var disagreement: Host.Disagreement? {
+    list.contains(host) ? list[host.name].flatMap(host.disagreement(with:)) : nil
+  }
+
+  private var update: Step { host.roles.isServer ? .update : .requestUpdate }
+}
+
+extension HostHistory {
+  /// Returns the record for a host that the store has lost. Throws if the host was removed or
+  /// conflicts with another.
+  public func record(registering host: Host, in list: HostList) throws(HostList.Refusal) -> Host {
+    try checkRegistration(of: host, in: list)
+    return list.hosts.first { $0.uid == host.uid } ?? host
+  }
+}

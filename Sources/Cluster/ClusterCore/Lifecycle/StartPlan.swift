@@ -1,0 +1,74 @@
+/// The steps by which `keelson up` starts a host. Every start includes the steps that an
+/// interrupted `init` or `join` has left out.
+public struct StartPlan: Hashable, Sendable {
+  /// Nil in a single-host cluster.
+  public var host: Host?
+  /// The serving hosts, as this host last saw them.
+  public var servers = HostList()
+  /// Whether this host's history lists it as removed.
+  public var isRemoved = false
+  public var memberDirectory = ""
+  public var hasMemberData = false
+  /// Whether components that are already running are restarted.
+  public var restarts = false
+  /// Whether the start ends only after every process is ready.
+  public var waits = true
+
+  public enum Step: Hashable, Sendable {
+    case renewCertificates
+    /// Writes the process table, and stops the processes whose flags have changed.
+    case updateProcesses
+    case updateFirewall
+    /// Applies `RegistrationPlan` and `MemberPlan.requireListed`, if the store responds.
+    case checkRegistration
+    /// Applies `MemberPlan.additionSteps`.
+    case addMember
+    case startSupervisor
+    case restartComponents
+    case awaitProcesses
+    /// Stores this host's CAs, unless the store has CAs.
+    case uploadAuthorities
+    case labelNode
+    /// Stores `RegistrationPlan.announcement`, so that other hosts use this host's servers.
+    case announce
+    /// Saves the store's server list. The host counts as announced only after this step.
+    case saveServers
+    case updateNode
+    case checkPodNetwork
+  }
+
+  public init(host: Host?) {
+    self.host = host
+  }
+
+  public func steps() throws(LifecycleError) -> [Step] {
+    let preparation: [Step] = [.updateFirewall] + (try membershipSteps())
+    // After a change of roles, a running supervisor would start the member before it is added.
+    let hasChanged = (host?.generation ?? 0) > 0
+    var steps: [Step] = [.renewCertificates]
+    steps += hasChanged ? preparation + [.updateProcesses] : [.updateProcesses] + preparation
+    steps.append(.startSupervisor)
+    if restarts { steps.append(.restartComponents) }
+    guard waits else { return steps }
+    return steps + [.awaitProcesses] + announcementSteps + [.updateNode, .checkPodNetwork]
+  }
+
+  private func membershipSteps() throws(LifecycleError) -> [Step] {
+    guard let host else { return [] }
+    let needsData = host.roles.contains(.store) && !hasMemberData
+    guard !servers.hosts(with: .store, beside: host.name).isEmpty else {
+      // The member would create an empty store, and the nodes would stop their pods.
+      if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
+      return []
+    }
+    if isRemoved { throw .hostRemoved(host.name) }
+    return [.checkRegistration] + (needsData ? [.addMember] : [])
+  }
+
+  private var announcementSteps: [Step] {
+    guard let host, host.roles.isServer, !servers.contains(host) else { return [] }
+    return (host.roles.contains(.controlPlane) ? [.uploadAuthorities] : [])
+      + (host.roles.isSuperset(of: [.controlPlane, .node]) ? [.labelNode] : [])
+      + [.announce, .saveServers]
+  }
+}

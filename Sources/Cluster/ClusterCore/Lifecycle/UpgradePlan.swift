@@ -1,0 +1,89 @@
+import Base
+
+/// The steps that replace a host's processes while the cluster serves requests. They follow from
+/// the running processes, so the next upgrade completes one that was interrupted.
+public struct UpgradePlan: Hashable, Sendable {
+  /// In the order of the process table.
+  public var components: [Component] = []
+  public var isSupervised = true
+  public var isSupervisorOutdated = false
+  /// The number of store members in the cluster.
+  public var memberCount = 1
+  public var skipsBackup = false
+  public var bug: LifecycleBug?
+
+  public struct Component: Hashable, Sendable {
+    public let name: String
+    public let isMember: Bool
+    public let isOutdated: Bool
+    /// A member of the first release exits without responding to the requests in progress.
+    public var dropsRequests = false
+
+    public init(name: String, isMember: Bool, isOutdated: Bool) {
+      (self.name, self.isMember, self.isOutdated) = (name, isMember, isOutdated)
+    }
+  }
+
+  public enum Step: Hashable, Sendable {
+    /// Fails unless every member serves requests, because the store could otherwise lose quorum.
+    case checkMembers
+    /// Fails if this binary cannot read the store's data or work with the control plane.
+    case checkVersions
+    case backUp
+    case savePreviousVersion
+    case renewCertificates
+    /// Writes the process table of the version that is to run.
+    case writeTable
+    case replaceSupervisor
+    /// Replaces the API servers by ones that use every member except this one.
+    case moveAPIServers(awayFrom: String)
+    /// Replaces the process if it differs from the process table.
+    case replace(String)
+    /// Gives the components the store permissions that this version needs.
+    case updateRoles
+    case labelNode
+  }
+
+  public init() {}
+
+  /// Returns the steps of `keelson upgrade plan`, which change nothing.
+  public func checks() throws(LifecycleError) -> [Step] {
+    guard isSupervised else { throw .notRunning }
+    return (outdatedMembers.isEmpty ? [] : [.checkMembers]) + [.checkVersions]
+  }
+
+  /// Returns the steps of `keelson upgrade apply`.
+  public func steps() throws(LifecycleError) -> [Step] {
+    let checks = try checks()
+    guard isSupervisorOutdated || components.contains(where: \.isOutdated) else { return checks }
+    return checks + (skipsBackup ? [] : [.backUp]) + [.savePreviousVersion, .renewCertificates]
+      + replacementSteps
+  }
+
+  /// The steps that replace the processes, members first.
+  public var replacementSteps: [Step] {
+    var steps: [Step] = [.writeTable] + (isSupervisorOutdated ? [.replaceSupervisor] : [])
+    for member in outdatedMembers {
+      if memberCount > 1, member.dropsRequests {
+        // An API server of this version needs its permissions before it can become ready.
+        steps += [.updateRoles, .moveAPIServers(awayFrom: member.name)]
+      }
+      steps += replacement(of: member)
+    }
+    return steps + [.updateRoles, .writeTable]
+      + components.filter { !$0.isMember }.flatMap(replacement) + [.labelNode]
+  }
+
+  /// Returns the steps of `keelson upgrade rollback`, which replaces the members last.
+  public func rollbackSteps() throws(LifecycleError) -> [Step] {
+    guard isSupervised else { throw .notRunning }
+    return [.writeTable] + components.filter(\.isOutdated).reversed().flatMap(replacement)
+  }
+
+  private var outdatedMembers: [Component] { components.filter { $0.isMember && $0.isOutdated } }
+
+  private func replacement(of component: Component) -> [Step] {
+    (component.isMember && !bug.is(.upgradeSkipsMemberCheck) ? [.checkMembers] : [])
+      + [.replace(component.name)]
+  }
+}

@@ -1,0 +1,140 @@
+import Base
+import ClusterCore
+import JSON
+import Testing
+
+private func host(_ name: String, _ number: UInt32, _ roles: HostRoles = .all) -> Host {
+  var host = Host(name: name, address: IPv4Address(bits: 0x0A00_0000 + number), roles: roles)
+  host.uid = name + String(repeating: "0", count: Host.uidLength - name.count)
+  (host.podRangeIndex, host.isServing) = (Int(number), roles.isServer)
+  return host
+}
+
+private func time(day: Int64) -> WallTime { WallTime(milliseconds: day * 86_400_000) }
+
+private func life(_ start: Int64, _ end: Int64) -> Lifetime {
+  Lifetime(start: time(day: start), end: time(day: end))
+}
+
+@Suite struct `Setup and start plans` {
+  @Test func `init deletes the files of an interrupted join`() throws {
+    var plan = SetupPlan(directory: "/d")
+    #expect(try plan.initSteps() == [.createAuthorities, .savePlan])
+    plan.hasJoinSecret = true
+    #expect(try plan.initSteps().first == .deleteJoinFiles)
+  }
+
+  @Test func `the only member does not start without its data`() throws {
+    var plan = StartPlan(host: host("a", 1))
+    plan.memberDirectory = "/d"
+    #expect(try plan.steps().contains(.announce))
+    plan.servers = HostList([host("a", 1)])
+    #expect(throws: LifecycleError.memberDataMissing(directory: "/d")) { try plan.steps() }
+    plan.servers = HostList([host("a", 1), host("b", 2)])
+    #expect(try plan.steps().contains(.addMember))
+  }
+
+  @Test func `after a change of roles, the member is added before the process table changes`()
+    throws
+  {
+    var changed = host("a", 1)
+    changed.generation = 1
+    var plan = StartPlan(host: changed)
+    plan.servers = HostList([host("b", 2)])
+    let order = try plan.steps().filter { $0 == .addMember || $0 == .updateProcesses }
+    #expect(order == [.addMember, .updateProcesses])
+  }
+
+  @Test(arguments: [(HostRoles.controlPlane, RegistrationPlan.Step?.some(.announce)), (.all, nil)])
+  func `only a host without a member announces itself again after a restore`(
+    roles: HostRoles, step: RegistrationPlan.Step?
+  ) {
+    let own = host("b", 2, roles)
+    var record = own
+    record.isServing = false
+    let plan = RegistrationPlan(
+      host: own, servers: HostList([own]), list: HostList([host("a", 1), record]),
+      history: HostHistory())
+    #expect(plan.stepWhileRunning == step)
+  }
+
+  @Test func `a joining member gets certificates while the store is down, but a node does not`()
+    throws
+  {
+    var (joining, node, history) = (host("b", 2, .store), host("n", 3, .node), HostHistory())
+    (joining.isServing, node.isServing) = (false, false)
+    history.record(HostList([joining, node]), removed: [])
+    func server(_ host: Host) throws -> Host? {
+      try HostCertificate(name: host.name, uids: [host.uid])
+        .server(in: HostList(), history: history)
+    }
+    #expect(try server(joining) == joining)
+    #expect(try server(node) == nil)
+  }
+
+  @Test func `a removal warns if the store tolerates fewer failures afterward`() {
+    let warnings = (1...5).map { (count: UInt32) in
+      let list = HostList((1...count).map { host("h\($0)", $0) })
+      return HostRemovalPlan.toleranceWarning(removing: host("h1", 1), from: list) != nil
+    }
+    #expect(warnings == [false, false, true, false, true])
+  }
+
+  @Test func `a repeated restore keeps the servers that the first attempt has replaced`() {
+    var replaced = ReplacedServers()
+    replaced.add([host("a", 1), host("b", 2), host("n", 3, .node)])
+    replaced = ReplacedServers(replaced.json)
+    replaced.add([])
+    replaced.update(servers: HostList([host("new", 2)]))
+    #expect(replaced.addresses == [host("a", 1).address])
+  }
+}
+
+@Suite struct `CA rotation plans` {
+  private func plan(day: Int64, reported: Int64?) -> RotationPlan {
+    var (plan, report) = (
+      RotationPlan(now: time(day: day), terms: CertificateTerms()), HostAgentReport(version: "")
+    )
+    report.authoritiesGeneration = reported
+    let node = host("n", 2, .node)
+    plan.hosts = RotationPlan.Hosts(
+      HostList([host("a", 1), node]), beside: "a", reports: [node.uid: report], generation: 2)
+    return plan
+  }
+
+  private let introduced = Succession(signer: life(0, 3650), successor: life(2450, 6100))
+
+  @Test func `a requested promotion waits for a host that lacks the new CA`() throws {
+    var plan = plan(day: 2451, reported: 1)
+    #expect(throws: LifecycleError.rotationPending(hosts: ["n"])) {
+      try plan.steps(from: introduced, isRequested: true)
+    }
+    plan.isForced = true
+    #expect(try plan.steps(from: introduced, isRequested: true) == [.promote])
+  }
+
+  @Test(arguments: [2, nil] as [Int64?])
+  func `it does not wait for a current host, or for a version that reports no CAs`(reported: Int64?)
+    throws
+  {
+    let steps = try plan(day: 2451, reported: reported).steps(from: introduced, isRequested: true)
+    #expect(steps == [.promote])
+  }
+
+  @Test func `an automatic promotion waits for half of the old CA's remaining validity`() {
+    #expect(plan(day: 2451, reported: 2).nextTime(from: introduced) == time(day: 2815))
+    #expect(plan(day: 2451, reported: 1).nextTime(from: introduced) == time(day: 3050))
+  }
+
+  @Test func `a cluster that was off for years does not take two steps at once`() throws {
+    let old = Succession(signer: life(0, 3650))
+    #expect(try plan(day: 3500, reported: 2).steps(from: old, isRequested: false) == [.introduce])
+  }
+
+  @Test func `only a CA that is not valid now is replaced`() {
+    let steps = [9, 10, 3660].map {
+      plan(day: $0, reported: 2).replacementSteps(from: Succession(signer: life(10, 3660)))
+    }
+    #expect(steps == [[.introduce, .promote], [], [.introduce, .promote]])
+  }
+}
