@@ -255,7 +255,7 @@ let table = [
     [
       "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
       "StoreClientCore", "Objects", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
-      "ReconcilerRuntimeCore", "NodeAgentCore",
+      "ReconcilerRuntimeCore", "NodeAgentCore", "ClusterCore",
     ]),
 
   Row("Manual", "Programs", .pure, [], excluded: ["Pages", "generate.py"]),

@@ -25,7 +25,8 @@ public struct SimulationCommand: Sendable {
       "scenario", .text, default: "all",
       help: "area to test: store, members (replacing store members), access (store users and "
         + "locks), control-plane (controllers and nodes), workloads (workload controllers), "
-        + "pod-life (node agent crashes), or all")
+        + "pod-life (node agent crashes), lifecycle (joins, removals, CA rotations, upgrades and "
+        + "restores), or all")
     flags.declare("story", .text, help: "run only this test of the workloads scenario: \(stories)")
     flags.declare(
       "undisturbed", .boolean, default: "false",
@@ -36,7 +37,7 @@ public struct SimulationCommand: Sendable {
     flags.declare(
       "planted", .text,
       help: "enable deliberate bugs to check that the simulation detects them (debug builds only); "
-        + "the value is a bug name, or one of the groups store, control-plane and all")
+        + "the value is a bug name, or one of the groups store, control-plane, lifecycle and all")
     return flags
   }
 
@@ -99,6 +100,13 @@ public struct SimulationCommand: Sendable {
       let report = PodLifeSimulation.run(seed: seed)
       if tell(report.violations, "pod-life", seed, report.trace) { failed += 1 }
     }
+    var lifecycles: [LifecycleSimulation.Report] = []
+    for seed in range.seeds where scenario.includes(.lifecycle) {
+      let report = LifecycleSimulation.run(seed: seed, log: options.log)
+      lifecycles.append(report)
+      if tell(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
+    }
+    if !lifecycles.isEmpty { summarize(lifecycles) }
     say("\(range.count) seeds starting at \(range.first), \(failed) failed")
     return failed == 0 ? 0 : 1
   }
@@ -113,7 +121,16 @@ public struct SimulationCommand: Sendable {
         + "(\(sum(\.damagedReads)) found by reads, \(sum(\.repairs)) repaired from a peer)")
   }
 
-  /// Whether there was anything to tell.
+  private func summarize(_ reports: [LifecycleSimulation.Report]) {
+    func sum(_ count: (LifecycleSimulation.Report) -> Int) -> Int {
+      reports.map(count).reduce(0, +)
+    }
+    say(
+      "lifecycle: \(sum(\.operations)) operations, \(sum(\.effects)) effects, "
+        + "\(sum(\.faults)) random faults, \(sum(\.crashes)) crashes after single effects")
+  }
+
+  /// Prints the violations, and returns true if there are any.
   private func tell(
     _ violations: [String], _ scenario: String, _ seed: UInt64, _ trace: UInt64
   ) -> Bool {
@@ -132,12 +149,16 @@ public struct SimulationCommand: Sendable {
       return 2
     }
     let ofControlPlane = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-    let known = Simulation.plantedBugs + ofControlPlane
-    let groups = ["all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane]
+    let known = Simulation.plantedBugs + ofControlPlane + LifecycleSimulation.plantedBugs
+    let groups = [
+      "all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane,
+      "lifecycle": LifecycleSimulation.plantedBugs,
+    ]
     let bugs = groups[name] ?? known.filter { $0 == name }
     guard !bugs.isEmpty else {
       complain(
-        "--planted must be all, store, control-plane, or one of \(known.joined(separator: ", "))")
+        "--planted must be all, store, control-plane, lifecycle, or one of "
+          + "\(known.joined(separator: ", "))")
       return 2
     }
     var missed = 0
@@ -163,6 +184,11 @@ public struct SimulationCommand: Sendable {
     if Simulation.plantedBugs.contains(bug) {
       return Simulation.run(seed: seed, planted: bug).violations.first
     }
+    if LifecycleSimulation.plantedBugs.contains(bug) {
+      // A seed that fails without the bug would prove nothing.
+      let violation = LifecycleSimulation.run(seed: seed, planted: bug).violations.first
+      return violation.flatMap { LifecycleSimulation.run(seed: seed).violations.isEmpty ? $0 : nil }
+    }
     var options = ControlSimulation.Options()
     options.plant(bug)
     if let story = WorkloadSimulation.story(finding: bug) {
@@ -179,6 +205,7 @@ private enum Scenario: String, CaseIterable {
   case controlPlane = "control-plane"
   case workloads
   case podLife = "pod-life"
+  case lifecycle
   case all
 
   func includes(_ other: Scenario) -> Bool { self == .all || self == other }

@@ -1,0 +1,140 @@
+import Base
+import ClusterCore
+
+/// The concurrent jobs of a host agent.
+enum ModelAgentJob: CaseIterable {
+  case watch, renew, report, rotate, checkRemoval, notify
+}
+
+extension ModelCluster {
+  /// Returns no effects if the job has nothing to do.
+  mutating func perform(_ job: ModelAgentJob, on host: Int) throws -> [ModelEffect] {
+    switch job {
+    case .watch: return try watch(on: host)
+    case .renew: return try renewCertificates(on: host)
+    case .report: try report(on: host)
+    case .rotate:
+      guard hosts[host].roles.contains(.controlPlane), let agent = hosts[host].processes?.agent,
+        let succession = hosts[host].files.authorities?.succession
+      else { return [] }
+      var plan = RotationPlan(now: time(on: host), terms: terms)
+      plan.hosts = agent.rotationHosts
+      if plan.nextTime(from: succession) <= plan.now {
+        return try rotate(on: host, isRequested: false)
+      }
+    case .checkRemoval: if isRemoved(host) { return Self.shutDown(host, isRemoved: true) }
+    case .notify: return notifyReplacedServers(from: host)
+    }
+    return []
+  }
+
+  private mutating func watch(on host: Int) throws -> [ModelEffect] {
+    let (store, own) = (try store(for: host), try plan(of: host))
+    let snapshot = stores[store]
+    var agent = hosts[host].processes?.agent ?? ModelHost.Agent()
+    if agent.watchedStore != store {
+      agent = ModelHost.Agent(watchedStore: store)
+      hosts[host].processes?.agent = agent
+    }
+    guard agent.revision != snapshot.revision else { return [] }
+    var plan = HostAgentPlan(
+      host: own, servers: hosts[host].files.servers, history: hosts[host].files.history,
+      records: snapshot.records)
+    plan.hasNewAuthorities = snapshot.authorities != agent.savedAuthorities
+    plan.savedServers = agent.savedServers
+    plan.hasLaterAuthorities = hasLaterAuthorities(host, than: store)
+    return plan.steps.effects { try $0.perform($1, on: host, store, as: snapshot) }
+      + [
+        .write("wait for a change") { $0.hosts[host].processes?.agent.revision = snapshot.revision }
+      ]
+  }
+
+  private mutating func perform(
+    _ step: HostAgentPlan.Step, on host: Int, _ store: Int, as snapshot: ModelClusterStore
+  ) throws -> [ModelEffect] {
+    switch step {
+    case .saveHistory(let history):
+      if history != hosts[host].files.history { hosts[host].files.history = history }
+    case .register(let step):
+      do {
+        return try perform(step, on: host, try self.store(for: host))
+      } catch is HostList.Refusal {
+        return Self.shutDown(host, isRemoved: false)
+      }
+    case .saveAuthorities:
+      if let authorities = snapshot.authorities { hosts[host].save(authorities) }
+      hosts[host].processes?.agent.savedAuthorities = snapshot.authorities
+    case .uploadAuthorities:
+      guard try self.store(for: host) == store, hasLaterAuthorities(host, than: store) else {
+        break
+      }
+      stores[store].authorities = hosts[host].files.authorities
+    case .saveServers(let servers):
+      hosts[host].files.servers = servers
+      hosts[host].processes?.agent.savedServers = servers
+    case .publishRecords:
+      guard hosts[host].roles.contains(.controlPlane) else { return [] }
+      let current = rotationHosts(on: host, store)
+      hosts[host].processes?.agent.rotationHosts = current
+    case .repeatRemoval(let writes):
+      if try self.store(for: host) == store, stores[store].revision == snapshot.revision {
+        stores[store].commit(writes)
+      }
+    }
+    return []
+  }
+
+  private func hasLaterAuthorities(_ host: Int, than store: Int) -> Bool {
+    hosts[host].files.authorities?.generation ?? 0 > stores[store].authorities?.generation ?? .max
+  }
+
+  private mutating func report(on host: Int) throws {
+    let (store, own) = (try store(for: host), try plan(of: host))
+    let files = hosts[host].files
+    var report = HostAgentReport(version: "")
+    report.authoritiesGeneration = 0
+    if let authorities = stores[store].authorities, files.authorities == authorities,
+      files.certificate?.signer == authorities.signer
+    {
+      report.authoritiesGeneration = authorities.generation
+    }
+    guard stores[store].records.reports[own.uid] != report,
+      stores[store].records.list.contains(own),
+      own.roles.isServer || !bootstrapServers(of: host).isEmpty
+    else { return }
+    stores[store].commit([.putReport(uid: own.uid, report)])
+  }
+
+  private mutating func notifyReplacedServers(from host: Int) -> [ModelEffect] {
+    var replaced = hosts[host].files.replacedServers
+    guard !replaced.addresses.isEmpty else { return [] }
+    replaced.update(servers: hosts[host].files.servers)
+    if replaced != hosts[host].files.replacedServers {
+      hosts[host].files.replacedServers = replaced
+    }
+    for receiver in replaced.addresses.compactMap(self.host(at:)) {
+      guard hosts[receiver].runsAgent, let old = hosts[receiver].files.plan, old.roles.isServer,
+        reaches(host, receiver), verifies(receiver, host, checksDates: false),
+        !bootstrapServers(of: receiver, at: [hosts[host].address]).isEmpty
+      else { continue }
+      if hosts[host].files.history.removed.contains(old.uid) {
+        return Self.shutDown(receiver, isRemoved: true)
+      }
+      if hosts[receiver].files.member != nil, let store = try? store(for: host),
+        stores[store].members(for: old).entry == nil
+      {
+        return Self.shutDown(receiver, isRemoved: false)
+      }
+    }
+    return []
+  }
+
+  private static func shutDown(_ host: Int, isRemoved: Bool) -> [ModelEffect] {
+    let stop = ModelEffect.write("stop the host") { cluster in
+      cluster.hosts[host].processes = nil
+      guard isRemoved, let uid = cluster.hosts[host].files.plan?.uid else { return }
+      cluster.hosts[host].files.history.record(HostList(), removed: [uid])
+    }
+    return [stop]
+  }
+}

@@ -1,0 +1,132 @@
+import Base
+import ClusterCore
+
+/// `keelson backup`, `keelson restore` and `keelson up --server`.
+extension ModelCluster {
+  mutating func takeBackup(on host: Int) throws {
+    let manifest = BackupManifest(
+      version: "", created: now, cluster: "cluster", host: hosts[host].name,
+      directory: "", revision: 0)
+    backup = ModelBackup(
+      manifest: manifest, files: hosts[host].files, store: stores[try store(for: host)])
+  }
+
+  mutating func restore(on host: Int) throws -> [ModelEffect] {
+    guard let backup else { return [] }
+    let files = hosts[host].files
+    var observed = RestoreObservation(manifest: backup.manifest, now: time(on: host))
+    (observed.isMultiHost, observed.isConfirmed, observed.bug) = (true, true, bug)
+    observed.presentCluster = files.plan.map { _ in backup.manifest.cluster }
+    observed.journal = files.journal
+    var history = backup.files.history
+    history.addUnknown(backup.files.servers.hosts + [backup.files.plan].compactMap(\.self))
+    let restored: RestoredHosts
+    if let own = files.plan {
+      let older = history
+      history = files.history
+      history.addUnknown(files.servers.hosts + [own], backup: older)
+      restored = try RestoredHosts(
+        existing: own, history: history, removesServers: observed.isNewHost)
+    } else {
+      restored = try RestoredHosts(
+        new: newRecord(for: host, roles: .all), history: history, podRange: Self.podRange)
+    }
+    let old = history.includingMissing(HostList()).hosts.filter { $0.uid != restored.own.uid }
+    observed.respondingHosts = old.filter { record in
+      (record.roles.contains(.store) || observed.isNewHost && record.roles.isServer)
+        && self.host(at: record.address).map { reaches(host, $0) } == true
+    }.map(\.name)
+    return try RestorePlan.steps(for: observed).effects {
+      try $0.perform($1, on: host, from: backup, as: restored, replacing: old)
+    }
+  }
+
+  private mutating func perform(
+    _ step: RestoreStep, on host: Int, from backup: ModelBackup, as restored: RestoredHosts,
+    replacing old: [HostRecord]
+  ) throws -> [ModelEffect] {
+    switch step {
+    case .confirm: break
+    case .prepareStore:
+      let draft = add(backup.store, on: restored.own)
+      hosts[host].files.memberDraft = draft
+    case .stopCluster: hosts[host].processes = nil
+    case .writeJournal(let journal): hosts[host].files.journal = journal
+    case .installFiles:
+      let bug = bug
+      let authorities =
+        hosts[host].files.plan == nil ? backup.files.authorities : hosts[host].files.authorities
+      return [
+        .write("save the CAs") { $0.hosts[host].files.authorities = authorities },
+        .write("save the old servers") {
+          $0.hosts[host].files.replacedServers.add(old, bug: bug)
+        },
+        .write("save the history") { $0.hosts[host].files.history = restored.history },
+        .write("clear the servers") { $0.hosts[host].files.servers = HostList() },
+        .write("save the plan") { $0.hosts[host].files.plan = restored.own },
+      ]
+    case .replaceStore:
+      let draft = hosts[host].files.memberDraft
+      hosts[host].files.member = nil
+      return [.write("install the draft") { $0.hosts[host].files.member = draft }]
+    case .updateHosts: return Self.updateHosts(on: host, to: restored)
+    case .startCluster: return [Self.start(host, isRestoring: true)]
+    case .removeJournal: hosts[host].files.journal = nil
+    }
+    return []
+  }
+
+  private static func updateHosts(on host: Int, to restored: RestoredHosts) -> [ModelEffect] {
+    let records = ModelEffect("update the records") { cluster in
+      let store = try cluster.store(for: host)
+      return restored.records(replacing: cluster.stores[store].records.list).map { record in
+        .write("store a record") { $0.put(record, in: store) }
+      }
+    }
+    func removals() -> ModelEffect {
+      ModelEffect("repeat a removal") { cluster in
+        let store = try cluster.store(for: host)
+        let records = cluster.stores[store].records
+        guard restored.history.excludingRemoved(records.list) != records.list else { return [] }
+        cluster.stores[store].commit(records.writes(repeatingRemovalOf: restored.history))
+        return [removals()]
+      }
+    }
+    let authorities = ModelEffect.write("store the CAs") { cluster in
+      let store = try cluster.store(for: host)
+      var newest = [cluster.stores[store].authorities, cluster.hosts[host].files.authorities]
+        .compactMap(\.self).max { $0.generation < $1.generation }
+      let generation = RestorePlan.authoritiesGeneration(
+        after: newest?.generation ?? 0, at: cluster.time(on: host))
+      newest?.generation = generation
+      cluster.stores[store].authorities = newest
+    }
+    let member = ModelHost.Processes(versions: [:], isMemberOnly: true, isLoopbackOnly: true)
+    return [
+      ModelEffect("renew") { try $0.renewCertificates(on: host) },
+      .write("start the member") { $0.hosts[host].processes = member },
+      records, removals(), authorities,
+      .write("stop the member") { $0.hosts[host].processes = nil },
+    ]
+  }
+
+  mutating func reconnect(_ host: Int, to address: IPv4Address) throws -> [ModelEffect] {
+    let decision = ModelEffect("check the member") { cluster in
+      var member: MemberPlan?
+      if cluster.hosts[host].roles.contains(.store) {
+        let store = try cluster.store(for: host, includesOwn: false)
+        member = cluster.stores[store].members(for: try cluster.plan(of: host))
+      }
+      return ReconnectionPlan.steps(member: member).effects { cluster, step in
+        switch step {
+        case .stopHost: cluster.hosts[host].processes = nil
+        case .fetchServers: return try cluster.requestCertificates(for: host, from: [address])
+        case .moveMemberDataAside: cluster.hosts[host].files.member = nil
+        case .restartComponents: cluster.hosts[host].processes?.agent = ModelHost.Agent()
+        }
+        return []
+      }
+    }
+    return try requestCertificates(for: host, from: [address]) + [decision, Self.start(host)]
+  }
+}

@@ -1,0 +1,98 @@
+import Base
+import ClusterCore
+
+/// `keelson init` and `keelson join`.
+extension ModelCluster {
+  func initialize(_ host: Int) throws -> [ModelEffect] {
+    try setupPlan(of: host).initSteps().effects { cluster, step in
+      cluster.perform(step, on: host)
+      return []
+    } + [Self.start(host)]
+  }
+
+  func join(_ host: Int, through server: Int, roles: HostRoles, replacing uid: String?) throws
+    -> [ModelEffect]
+  {
+    let applicant = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
+    var request = JoinRequest(applicant: applicant, podRange: Self.podRange)
+    request.replaced = uid.map { JoinGrant.ReplacedHost(name: applicant.name, uid: $0) }
+    return try setupPlan(of: host).joinSteps().effects { [request] in
+      try $0.perform($1, request, on: host, server: server)
+    } + [Self.start(host)]
+  }
+
+  private func setupPlan(of host: Int) -> SetupPlan {
+    var plan = SetupPlan(directory: hosts[host].name)
+    plan.presentName = hosts[host].files.plan?.name
+    (plan.hasJoinSecret, plan.bug) = (hosts[host].files.joinSecret != nil, bug)
+    return plan
+  }
+
+  private mutating func perform(_ step: SetupPlan.InitStep, on host: Int) {
+    switch step {
+    case .deleteJoinFiles: hosts[host].files = ModelHost.Files()
+    case .createAuthorities:
+      let signer = createCA(on: host)
+      if hosts[host].files.authorities == nil { hosts[host].save(ModelAuthorities(signer: signer)) }
+    case .savePlan:
+      let plan = newRecord(for: host, roles: .all)
+      hosts[host].files.plan = plan
+    }
+  }
+
+  private mutating func perform(
+    _ step: SetupPlan.JoinStep, _ request: JoinRequest, on host: Int, server: Int
+  ) throws -> [ModelEffect] {
+    switch step {
+    case .createSecret:
+      let secret = nextID()
+      hosts[host].files.joinSecret = secret
+    case .requestAdmission: try admit(request, from: host, on: server)
+    case .deleteKeys:
+      hosts[host].files.authorities = nil
+      hosts[host].files.certificate = nil
+      hosts[host].files.history = HostHistory()
+    case .saveResponse:
+      return hosts[host].admission.map { Self.save($0.credentials, on: host) } ?? []
+    case .savePlan:
+      let plan = hosts[host].admission?.host
+      hosts[host].files.plan = plan
+    case .deleteSecret: hosts[host].files.joinSecret = nil
+    }
+    return []
+  }
+
+  private mutating func admit(_ request: JoinRequest, from host: Int, on server: Int) throws {
+    let skew = hosts[host].clockOffsetMilliseconds - hosts[server].clockOffsetMilliseconds
+    guard hosts[server].runsAgent, reaches(host, server), abs(skew) < 300_000 else {
+      throw Unavailable(operation: "connect to the control plane host")
+    }
+    let (store, secret) = (try store(for: server), hosts[host].files.joinSecret ?? 0)
+    let record = try request.record(
+      in: stores[store].records.list, history: history(of: server, adding: store)
+    ) { text in
+      var digest = TraceHash()
+      digest.add(Bytes(text))
+      return Self.uid(digest.value ^ UInt64(secret))
+    }
+    put(record, in: store)
+    let credentials = try credentials(for: record, on: server, from: store)
+    hosts[host].admission = (record, credentials)
+  }
+
+  mutating func put(_ record: HostRecord, in store: Int) {
+    let writes = stores[store].records.writes(storing: record, at: now)
+    stores[store].commit(writes)
+  }
+
+  mutating func newRecord(for host: Int, roles: HostRoles) -> HostRecord {
+    var record = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
+    record.uid = Self.uid(UInt64(nextID()))
+    return record
+  }
+
+  private static func uid(_ number: UInt64) -> String {
+    let digits = String(number, radix: 16)
+    return digits + String(repeating: "-", count: HostRecord.uidLength - digits.count)
+  }
+}

@@ -1,0 +1,132 @@
+import Base
+import ClusterCore
+
+/// `keelson up`.
+extension ModelCluster {
+  /// A start at boot does not wait. Only a restore starts a host that has a restore journal.
+  static func start(_ host: Int, waits: Bool = true, isRestoring: Bool = false) -> ModelEffect {
+    ModelEffect("up") { cluster in
+      let (own, files) = (try cluster.plan(of: host), cluster.hosts[host].files)
+      guard isRestoring || files.journal == nil else {
+        throw LifecycleError.restoreUnfinished(directory: own.name)
+      }
+      var plan = StartPlan(host: own)
+      (plan.servers, plan.isRemoved) = (files.servers, files.history.removed.contains(own.uid))
+      (plan.hasMemberData, plan.waits) = (files.member != nil, waits)
+      return try plan.steps().effects { try $0.perform($1, own, on: host) }
+    }
+  }
+
+  private mutating func perform(_ step: StartPlan.Step, _ own: HostRecord, on host: Int) throws
+    -> [ModelEffect]
+  {
+    switch step {
+    case .renewCertificates:
+      if own.roles.contains(.controlPlane) { return try renewCertificates(on: host) }
+      // The host agent repeats the request.
+      return (try? renewCertificates(on: host)) ?? []
+    case .updateProcesses:
+      let version = hosts[host].installedVersion
+      if hosts[host].files.tableVersion != version { hosts[host].files.tableVersion = version }
+    case .checkRegistration: return try checkRegistration(of: own, on: host)
+    case .addMember:
+      return stores[try store(for: host, includesOwn: false)].members(for: own).additionSteps
+        .effects { try $0.perform($1, on: host) }
+    case .startSupervisor: startProcesses(on: host)
+    case .awaitProcesses:
+      startMember(on: host)
+      guard hosts[host].runsAgent, !own.roles.contains(.store) || servingStore(on: host) != nil
+      else { throw Unavailable(operation: "wait for the member") }
+      _ = try store(for: host)
+    case .uploadAuthorities:
+      let store = try store(for: host)
+      if stores[store].authorities == nil {
+        stores[store].authorities = hosts[host].files.authorities
+      }
+    case .announce:
+      let store = try store(for: host)
+      put(try RegistrationPlan.announcement(of: own, in: stores[store].records.list), in: store)
+    case .saveServers:
+      let servers = stores[try store(for: host)].records.list.servers
+      hosts[host].files.servers = servers
+    case .updateFirewall, .restartComponents, .labelNode, .updateNode, .checkPodNetwork: break
+    }
+    return []
+  }
+
+  mutating func startProcesses(on host: Int) {
+    guard !hosts[host].runsAgent else { return }
+    let version = hosts[host].files.tableVersion
+    let versions = Dictionary(uniqueKeysWithValues: hosts[host].components.map { ($0, version) })
+    hosts[host].processes = ModelHost.Processes(versions: versions)
+    startMember(on: host)
+  }
+
+  private mutating func perform(_ step: MemberPlan.Step, on host: Int) throws -> [ModelEffect] {
+    switch step {
+    case .remove(let id): try removeMember(id, through: try endpoint(for: host, includesOwn: false))
+    case .add(let url):
+      let entry = MemberPlan.Entry(id: UInt64(nextID()), name: "", peerURLs: [url])
+      let store = try store(for: host, includesOwn: false)
+      stores[store].members.append(entry)
+    }
+    return []
+  }
+
+  private func checkRegistration(of own: HostRecord, on host: Int) throws -> [ModelEffect] {
+    guard let store = try? store(for: host, includesOwn: false) else {
+      if isRemoved(host) { throw LifecycleError.hostRemoved(own.name) }
+      return []
+    }
+    let step = try registrationPlan(of: own, on: host, store).stepAtStart()
+    let check = ModelEffect.write("check the member") { cluster in
+      guard cluster.hosts[host].files.member != nil else { return }
+      let store = cluster.stores[store]
+      try store.members(for: own).requireListed(
+        servers: store.records.list.servers.hosts(with: .controlPlane, beside: own.name))
+    }
+    return (step.map { [$0] } ?? []).effects { try $0.perform($1, on: host, store) } + [check]
+  }
+
+  // MARK: - Registration
+
+  func registrationPlan(of own: HostRecord, on host: Int, _ store: Int) -> RegistrationPlan {
+    RegistrationPlan(
+      host: own, servers: hosts[host].files.servers, list: stores[store].records.list,
+      history: history(of: host, adding: store))
+  }
+
+  /// Throws `HostList.Refusal` if the host must not run.
+  mutating func perform(_ step: RegistrationPlan.Step, on host: Int, _ store: Int) throws
+    -> [ModelEffect]
+  {
+    switch step {
+    case .register(let record): try register(record, on: host, in: store)
+    case .requestRegistration(let conflict):
+      do {
+        return try requestCertificates(for: host)
+      } catch {
+        throw conflict ?? error
+      }
+    case .announce:
+      let list = stores[store].records.list
+      put(try RegistrationPlan.announcement(of: try plan(of: host), in: list), in: store)
+    case .update, .requestUpdate: require(false, "the record of \(hosts[host].name) changed")
+    case .reject(let refusal): throw refusal
+    }
+    return []
+  }
+
+  mutating func register(_ record: HostRecord, on host: Int, in store: Int) throws {
+    let list = stores[store].records.list
+    put(try history(of: host, adding: store).record(registering: record, in: list), in: store)
+  }
+
+  /// Returns true if the host, or the first control plane host that responds, knows of its removal.
+  func isRemoved(_ host: Int) -> Bool {
+    let uid = hosts[host].files.plan?.uid ?? ""
+    return ([host] + bootstrapServers(of: host).prefix(1)).contains {
+      hosts[$0].files.history.removed.contains(uid)
+    }
+  }
+}

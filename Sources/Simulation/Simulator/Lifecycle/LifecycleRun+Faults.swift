@@ -1,0 +1,63 @@
+import Base
+import ClusterCore
+
+extension LifecycleRun {
+  /// Injects a power failure, a partition, a clock jump or a kill, or ends such a fault.
+  mutating func injectFault() {
+    guard let host = pick(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed }) else {
+      return
+    }
+    switch random.below(8) {
+    case 0: if cluster.hosts[host].isPowered { powerOff(host) }
+    case 1, 2: powerOn(host)
+    case 3, 4:
+      cluster.hosts[host].side = 1 - cluster.hosts[host].side
+      log?("\(cluster.hosts[host].name) is on side \(cluster.hosts[host].side)")
+    case 5:
+      let days = pick([-4000, -400, -1, 0, 0, 0, 1, 100, 400, 1200, 4000] as [Int64]) ?? 0
+      cluster.hosts[host].clockOffsetMilliseconds = days * 86_400_000
+      log?("the clock of \(cluster.hosts[host].name) is off by \(days) days")
+    default: if let actor = pick(actors.filter { $0.host == host }) { kill(actor) }
+    }
+  }
+
+  /// Ends all faults, lets the operator finish, and returns the first rule that is broken then.
+  mutating func finish() -> String? {
+    log?("all faults end")
+    for host in cluster.hosts.indices {
+      (cluster.hosts[host].side, cluster.hosts[host].clockOffsetMilliseconds) = (0, 0)
+      powerOn(host)
+    }
+    for _ in 0..<6 {
+      let isSettled = settle()
+      let repairs = repairs()
+      if tasks.isEmpty, repairs.isEmpty {
+        guard isSettled else { return cluster.violation ?? "the cluster does not stop changing" }
+        break
+      }
+      if !repairs.isEmpty { attempt(repairs) }
+    }
+    return cluster.violation ?? LifecycleChecker(run: self).violation
+  }
+
+  /// Returns what the errors of the commands and `keelson status` tell the operator to do.
+  private func repairs() -> [LifecycleTask] {
+    let controls = expected(with: .controlPlane)
+    func authorities(_ host: Int) -> ModelAuthorities? { cluster.hosts[host].files.authorities }
+    let invalid = controls.first {
+      authorities($0)?.signer.lifetime.isValid(at: cluster.now) == false
+    }
+    let newest = controls.max {
+      authorities($0)?.generation ?? 0 < authorities($1)?.generation ?? 0
+    }
+    if let host = invalid ?? (cluster.hasPassedRotationDeadline ? newest : nil) {
+      let others = expected.filter { $0 != host && cluster.hosts[$0].files.plan != nil }
+      return [.replaceAuthorities(host, copyingTo: others)]
+    }
+    if let task = tasks.first(where: \.isRestore) {
+      return expected(with: .store).filter { $0 != task.host }.map { .down($0) }
+    }
+    return expected.filter { !cluster.hosts[$0].runsAgent && cluster.hosts[$0].files.plan != nil }
+      .map { .up($0) }
+  }
+}

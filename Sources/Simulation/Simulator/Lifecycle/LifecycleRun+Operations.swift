@@ -1,0 +1,149 @@
+import Base
+import ClusterCore
+
+/// What happens to a healthy cluster. Each operation gives the operator tasks.
+enum LifecycleOperation: CaseIterable {
+  case join, leave, loseHost, replaceHost, loseMemberData, rotate, upgrade, wait, backUp
+  case restoreOnNewHost, restoreInPlace
+}
+
+extension LifecycleRun {
+  mutating func beginCluster() {
+    cluster.terms.authorityValidity = cluster.terms.leafValidity * (4 + random.below(3))
+    let host = addHost()
+    (expected, tasks) = ([host], [.initialize(host)])
+  }
+
+  /// Does nothing if the operation is impossible in this cluster.
+  mutating func begin(_ operation: LifecycleOperation) {
+    guard let control = pick(expected(with: .controlPlane)) else { return }
+    let other = pick(expected.filter { $0 != control })
+    let hasSpareMember = expected(with: .store).count >= 3
+    let mayFail = other.flatMap { hasSpareMember || !isStore($0) ? $0 : nil }
+    switch operation {
+    case .join:
+      guard expected.count < 6 else { return }
+      let choices: [HostRoles] = [.all, .all, .all, .node, .node, .store, .controlPlane]
+      let host = addHost()
+      expected.append(host)
+      tasks = [.join(host, through: control, roles: pick(choices) ?? .all, replacing: nil)]
+    case .leave:
+      guard let other, !isStore(other) || expected(with: .store).count > 1 else { return }
+      expected.removeAll { $0 == other }
+      tasks = [.reset(other, isForced: false)]
+    case .loseHost:
+      guard let mayFail else { return }
+      destroy(mayFail)
+      tasks = [.remove(cluster.hosts[mayFail].name, on: control)]
+    case .replaceHost:
+      guard let mayFail, let old = cluster.hosts[mayFail].files.plan else { return }
+      destroy(mayFail)
+      cluster.hosts.append(ModelHost(name: old.name, address: old.address))
+      let host = cluster.hosts.count - 1
+      expected.append(host)
+      tasks = [.join(host, through: control, roles: old.roles, replacing: old.uid)]
+    case .loseMemberData:
+      guard let mayFail, isStore(mayFail) else { return }
+      (cluster.hosts[mayFail].processes, cluster.hosts[mayFail].files.member) = (nil, nil)
+      tasks = [.up(mayFail)]
+    case .rotate: tasks = Array(repeating: .rotate(control), count: 1 + random.below(3))
+    case .upgrade: beginUpgrade()
+    case .wait: advanceClocks()
+    case .backUp: tasks = [.backUp(control)]
+    case .restoreOnNewHost: beginRestoreOnNewHost(control)
+    case .restoreInPlace: if isStore(control) { beginRestoreInPlace(on: control) }
+    }
+  }
+
+  private mutating func beginUpgrade() {
+    let version = cluster.nextID()
+    for host in expected { cluster.hosts[host].installedVersion = version }
+    let servers = expected.filter { cluster.hosts[$0].roles.isServer }
+    tasks = (servers + expected.filter { !servers.contains($0) }).map { .upgrade($0) }
+    if let host = pick(expected), random.chance(Ratio(1, in: 2)) {
+      tasks += [.rollBack(host), .upgrade(host)]
+    }
+  }
+
+  /// All clocks jump ahead, as after a long power failure. The manual says that a cluster does not
+  /// recover if its CAs expire meanwhile.
+  private mutating func advanceClocks() {
+    let day: Int64 = 86_400_000
+    guard let end = cluster.hosts[expected[0]].files.authorities?.signer.lifetime.end else {
+      return
+    }
+    let time = cluster.now.milliseconds + day * Int64(30 + random.below(1500))
+    cluster.now = max(cluster.now, WallTime(milliseconds: min(time, end.milliseconds - 30 * day)))
+    guard random.chance(Ratio(1, in: 2)) else { return }
+    for host in expected { powerOff(host) }
+  }
+
+  // MARK: - Restores
+
+  private mutating func beginRestoreOnNewHost(_ control: Int) {
+    let isUsable = { (backup: ModelBackup, files: ModelHost.Files, now: WallTime) in
+      // The manual says that hosts must join again if the CAs were rotated after the backup.
+      backup.store.authorities?.signer == files.authorities?.signer
+        && files.authorities?.signer.lifetime.isOverdue(at: now) == false
+    }
+    let (files, now) = (cluster.hosts[control].files, cluster.now)
+    guard let backup = cluster.backup, isUsable(backup, files, now) else { return }
+    let servers = expected.filter { cluster.hosts[$0].roles.isServer }
+    for server in servers { destroy(server) }
+    let (nodes, host) = (expected, addHost())
+    let address = cluster.hosts[host].address
+    giveUpStores(for: backup)
+    expected.append(host)
+    // The manual says to repeat the removals that happened after the backup.
+    let removed = backup.store.records.list.hosts.filter { record in
+      !record.roles.isServer && !nodes.contains { cluster.hosts[$0].files.plan?.uid == record.uid }
+    }
+    let returning = servers.filter { server in
+      cluster.hosts[server].files.plan.map(backup.files.servers.contains) == true
+        && random.chance(Ratio(2, in: 3))
+    }
+    tasks =
+      [.restore(host)] + removed.map { .remove($0.name, on: host) }
+      + returning.map { .powerOn($0) } + nodes.map { .reconnect($0, to: address) }
+  }
+
+  private mutating func beginRestoreInPlace(on host: Int) {
+    guard let backup = cluster.backup else { return }
+    let others = expected(with: .store).filter { $0 != host }
+    giveUpStores(for: backup)
+    tasks =
+      others.map { .down($0) } + [.restore(host)]
+      + others.map { .reconnect($0, to: cluster.hosts[host].address) }
+  }
+
+  private mutating func giveUpStores(for backup: ModelBackup) {
+    (firstCurrentStore, acknowledged) = (cluster.stores.count, backup.store.userValue)
+    // A restore takes time.
+    cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 10_000)
+  }
+
+  // MARK: - Hosts
+
+  func expected(with role: HostRoles) -> [Int] {
+    expected.filter { cluster.hosts[$0].roles.contains(role) }
+  }
+
+  mutating func pick<Choice>(_ choices: [Choice]) -> Choice? {
+    choices.isEmpty ? nil : choices[random.below(choices.count)]
+  }
+
+  private func isStore(_ host: Int) -> Bool { cluster.hosts[host].roles.contains(.store) }
+
+  private mutating func addHost() -> Int {
+    let index = cluster.hosts.count
+    let address = IPv4Address(bits: 0x0A00_0001 + UInt32(index))
+    cluster.hosts.append(ModelHost(name: "h\(index)", address: address))
+    return index
+  }
+
+  mutating func destroy(_ host: Int) {
+    powerOff(host)
+    cluster.hosts[host].isDestroyed = true
+    expected.removeAll { $0 == host }
+  }
+}

@@ -1,0 +1,186 @@
+import Base
+import ClusterCore
+
+/// Interleaves the operator's commands, the host agents and a user's writes. It is a value, so a
+/// copy can continue with a crash.
+struct LifecycleRun {
+  var cluster = ModelCluster()
+  var random: PRNG
+  /// What the operator has yet to do.
+  var tasks: [LifecycleTask] = []
+  /// The hosts that the operator expects to be in the cluster after the tasks.
+  var expected: [Int] = []
+  /// The last value whose write was acknowledged.
+  var acknowledged = 0
+  /// The stores before this index were given up for a restore.
+  var firstCurrentStore = 0
+  var log: ((String) -> Void)?
+  private(set) var trace = TraceHash()
+  /// The effects that are waiting, last first.
+  private var queues: [Actor: [ModelEffect]] = [:]
+  private(set) var lastError: (any Error)?
+
+  /// A sequence of effects on one host.
+  enum Actor: Hashable {
+    /// The operator's first task.
+    case command(Int)
+    /// The start of a host after a power failure.
+    case boot(Int)
+    case agent(Int, ModelAgentJob)
+
+    var host: Int {
+      switch self {
+      case .command(let host), .boot(let host), .agent(let host, _): host
+      }
+    }
+  }
+
+  init(seed: UInt64) {
+    random = PRNG(seed: seed)
+  }
+
+  /// Returns the actors that can run, in a fixed order.
+  var actors: [Actor] {
+    var actors: [Actor] = []
+    for host in cluster.hosts.indices where cluster.hosts[host].isPowered {
+      if queues[.boot(host)] != nil { actors.append(.boot(host)) }
+      guard cluster.hosts[host].runsAgent else { continue }
+      actors += ModelAgentJob.allCases.map { .agent(host, $0) }
+    }
+    return actors + (command.map { [$0] } ?? [])
+  }
+
+  /// A command waits for the lock that the start at boot has.
+  var command: Actor? {
+    guard let task = tasks.first, queues[.boot(task.host)] == nil else { return nil }
+    if case .powerOn = task { return .command(task.host) }
+    return cluster.hosts[task.host].isPowered ? .command(task.host) : nil
+  }
+
+  /// Runs the actor until it has changed something, and returns that effect. Returns nil if it has
+  /// finished or failed first.
+  mutating func advance(_ actor: Actor) -> ModelEffect? {
+    var queue = queues.removeValue(forKey: actor) ?? firstEffects(of: actor)
+    while let effect = queue.popLast() {
+      let changes = cluster.changes
+      do {
+        queue += try effect.run(&cluster).reversed()
+      } catch {
+        fail(actor, at: effect, with: error)
+        return nil
+      }
+      guard cluster.changes != changes else { continue }
+      log?("\(cluster.hosts[actor.host].name) \(actor): \(effect.step)")
+      trace.add(UInt64(cluster.changes << 8 | actor.host))
+      // An empty queue stays, because a command can crash after its last effect.
+      queues[actor] = queue
+      for case .agent(let host, _) in queues.keys where !cluster.hosts[host].runsAgent {
+        stopAgent(on: host)
+      }
+      return effect
+    }
+    if case .command = actor { tasks.removeFirst() }
+    return nil
+  }
+
+  private func firstEffects(of actor: Actor) -> [ModelEffect] {
+    switch actor {
+    case .command(let host):
+      // The operator does not repeat a restore that has finished.
+      tasks[0].isRestore && cluster.hosts[host].files.journal == nil
+        && cluster.hosts[host].files.member?.store ?? -1 >= firstCurrentStore
+        ? [] : [tasks[0].effect]
+    case .boot: []
+    case .agent(let host, let job): [ModelEffect(job) { try $0.perform(job, on: host) }]
+    }
+  }
+
+  /// The operator follows the advice of an error.
+  private mutating func fail(_ actor: Actor, at effect: ModelEffect, with error: any Error) {
+    guard case .command(let host) = actor else { return }
+    log?("\(cluster.hosts[host].name) failed at \(effect.step): \(error)")
+    lastError = error
+    switch (tasks[0], error as? LifecycleError) {
+    case (.powerOn, _): tasks.removeFirst()
+    case (.up, .memberOutdated(_, let server?)?): tasks[0] = .reconnect(host, to: server)
+    default: break
+    }
+  }
+
+  /// Runs every actor until it has nothing to do. Returns false if the cluster keeps changing.
+  mutating func settle() -> Bool {
+    for _ in 0..<12 {
+      let (changes, remaining, wasIdle) = (cluster.changes, tasks.count, queues.isEmpty)
+      for host in cluster.hosts.indices { cluster.startMember(on: host) }
+      for actor in actors where isAlive(actor) {
+        while advance(actor) != nil, isAlive(actor) {}
+      }
+      runTasks()
+      if wasIdle, cluster.changes == changes, tasks.count == remaining { return true }
+    }
+    return false
+  }
+
+  /// Runs each of the given tasks once, or twice if its error gives advice.
+  mutating func attempt(_ repairs: [LifecycleTask]) {
+    let waiting = tasks
+    for repair in repairs {
+      tasks = [repair]
+      runTasks()
+      runTasks()
+    }
+    tasks = waiting
+  }
+
+  /// Runs the tasks until one fails.
+  private mutating func runTasks() {
+    while let actor = command, case let count = tasks.count {
+      while advance(actor) != nil {}
+      if tasks.count == count { return }
+    }
+  }
+
+  private func isAlive(_ actor: Actor) -> Bool {
+    switch actor {
+    case .command: false
+    case .boot: true
+    case .agent(let host, _): cluster.hosts[host].runsAgent
+    }
+  }
+
+  /// Writes through the API server of a host, if its store responds.
+  mutating func write(through host: Int) {
+    guard cluster.hosts[host].runsAgent, let store = try? cluster.store(for: host),
+      store >= firstCurrentStore
+    else { return }
+    acknowledged = cluster.nextID()
+    cluster.stores[store].userValue = acknowledged
+  }
+
+  // MARK: - Crashes
+
+  mutating func kill(_ actor: Actor) {
+    log?("kill \(actor)")
+    queues[actor] = nil
+    guard case .agent(let host, _) = actor else { return }
+    stopAgent(on: host)
+    cluster.hosts[host].processes?.agent = ModelHost.Agent()
+  }
+
+  mutating func powerOff(_ host: Int) {
+    log?("power off \(cluster.hosts[host].name)")
+    queues = queues.filter { $0.key.host != host }
+    (cluster.hosts[host].isPowered, cluster.hosts[host].processes) = (false, nil)
+  }
+
+  mutating func powerOn(_ host: Int) {
+    guard !cluster.hosts[host].isPowered, !cluster.hosts[host].isDestroyed else { return }
+    log?("power on \(cluster.hosts[host].name)")
+    cluster.hosts[host].isPowered = true
+    queues[.boot(host)] = [ModelCluster.start(host, waits: false)]
+  }
+
+  private mutating func stopAgent(on host: Int) {
+    for case .agent(host, let job) in queues.keys { queues[.agent(host, job)] = nil }
+  }
+}

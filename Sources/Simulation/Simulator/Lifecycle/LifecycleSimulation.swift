@@ -1,0 +1,110 @@
+import Base
+import ClusterCore
+
+/// A cluster from `init` through a seeded sequence of joins, removals, CA rotations, upgrades and
+/// restores, with power failures, partitions and clock jumps.
+///
+/// In one operation of each seed, the run is copied after every effect. One copy continues with a
+/// kill of the acting process, and another with a power failure of its host.
+public enum LifecycleSimulation {
+  public struct Report: Equatable, Sendable {
+    /// A hash of the effects, which is equal in every run of the seed by the same program.
+    public var trace: UInt64 = 0
+    /// The first broken rule, or none.
+    public var violations: [String] = []
+    public var operations = 0
+    public var effects = 0
+    public var faults = 0
+    /// The number of copies that continued with a crash.
+    public var crashes = 0
+  }
+
+  public static let plantedBugs = LifecycleBug.allCases.map(\.rawValue)
+
+  private static let operationCount = 16
+  /// The number of scheduling decisions in an operation before its faults end.
+  private static let turnCount = 400
+
+  /// Runs one seed to its end. `planted` is one of `plantedBugs`.
+  public static func run(
+    seed: UInt64, planted: String? = nil, log: ((String) -> Void)? = nil
+  ) -> Report {
+    var (run, report) = (LifecycleRun(seed: seed), Report())
+    (run.cluster.bug, run.log) = (planted.flatMap(LifecycleBug.init), log)
+    let crashed = run.random.below(operationCount)
+    for index in 0..<operationCount where report.violations.isEmpty {
+      let name = begin(index, in: &run)
+      log?("== \(name): \(run.tasks)")
+      report.operations += 1
+      if let violation = operate(&run, crashesEverywhere: index == crashed, &report) {
+        report.violations = ["operation \(index) (\(name)): \(violation)"]
+      }
+      for host in run.cluster.hosts.indices where !run.expected.contains(host) {
+        if !run.cluster.hosts[host].isDestroyed { run.destroy(host) }
+      }
+    }
+    report.trace = run.trace.value
+    return report
+  }
+
+  /// Returns the name of the operation. The first ones create a cluster and a backup.
+  private static func begin(_ index: Int, in run: inout LifecycleRun) -> String {
+    guard index > 0 else {
+      run.beginCluster()
+      return "init"
+    }
+    let early: [LifecycleOperation] = [.join, .join, .join, .backUp]
+    while true {
+      let choices = index < 5 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
+      let operation = run.pick(choices) ?? .join
+      run.begin(operation)
+      if !run.tasks.isEmpty || operation == .wait { return "\(operation)" }
+    }
+  }
+
+  private static func operate(
+    _ run: inout LifecycleRun, crashesEverywhere: Bool, _ report: inout Report
+  ) -> String? {
+    let faultRate = run.pick([0, 1, 3, 10] as [UInt64]) ?? 0
+    var remaining = turnCount
+    while remaining > 0 {
+      // The host agents get fewer turns after the operator has finished.
+      remaining -= run.tasks.isEmpty ? 3 : 1
+      if run.random.chance(Ratio(faultRate, in: 100)) {
+        run.injectFault()
+        report.faults += 1
+      }
+      if run.random.chance(Ratio(1, in: 10)), let host = run.pick(run.expected) {
+        run.write(through: host)
+      }
+      let command = run.random.chance(Ratio(1, in: 4)) ? run.command : nil
+      guard let actor = command ?? run.pick(run.actors), let effect = run.advance(actor) else {
+        continue
+      }
+      report.effects += 1
+      if let violation = run.cluster.violation { return violation }
+      for losesPower in crashesEverywhere ? [false, true] : [] {
+        report.crashes += 1
+        guard let violation = crash(run, actor, losesPower: losesPower) else { continue }
+        let name = run.cluster.hosts[actor.host].name
+        return
+          "\(losesPower ? "power failure" : "kill") on \(name) after \(effect.step): \(violation)"
+      }
+    }
+    return run.finish()
+  }
+
+  /// Continues a copy of the run with a crash. Only a copy that fails is logged.
+  private static func crash(_ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool)
+    -> String?
+  {
+    func finish(isLogged: Bool) -> String? {
+      var copy = run
+      if !isLogged { copy.log = nil }
+      for host in copy.expected { copy.write(through: host) }
+      if losesPower { copy.powerOff(actor.host) } else { copy.kill(actor) }
+      return copy.finish()
+    }
+    return finish(isLogged: false) == nil ? nil : finish(isLogged: true)
+  }
+}

@@ -1,0 +1,62 @@
+import Base
+import ClusterCore
+
+/// One thing that the operator does, and repeats until it succeeds. A number is a host's index.
+enum LifecycleTask {
+  case initialize(Int)
+  case join(Int, through: Int, roles: HostRoles, replacing: String?)
+  case up(Int)
+  case down(Int)
+  case reset(Int, isForced: Bool)
+  case remove(String, on: Int)
+  case rotate(Int)
+  case replaceAuthorities(Int, copyingTo: [Int])
+  case upgrade(Int)
+  case rollBack(Int)
+  case backUp(Int)
+  case restore(Int)
+  case reconnect(Int, to: IPv4Address)
+  /// Powers on a host that was thought to be lost.
+  case powerOn(Int)
+
+  /// The host on which the command runs.
+  var host: Int {
+    switch self {
+    case .initialize(let host), .join(let host, _, _, _), .up(let host), .down(let host),
+      .reset(let host, _), .remove(_, let host), .rotate(let host), .upgrade(let host),
+      .rollBack(let host), .backUp(let host), .restore(let host), .reconnect(let host, _),
+      .powerOn(let host), .replaceAuthorities(let host, _):
+      host
+    }
+  }
+
+  var isRestore: Bool { if case .restore = self { true } else { false } }
+
+  var effect: ModelEffect {
+    ModelEffect(self) { cluster in
+      let isJoined = cluster.hosts[host].files.plan != nil
+      switch self {
+      case .initialize: return isJoined ? [ModelCluster.start(host)] : try cluster.initialize(host)
+      case .join(_, let server, let roles, let uid):
+        if isJoined { return [ModelCluster.start(host)] }
+        return try cluster.join(host, through: server, roles: roles, replacing: uid)
+      case .up: return [ModelCluster.start(host)]
+      case .down: cluster.hosts[host].processes = nil
+      case .reset(_, let isForced): return try cluster.reset(host, isForced: isForced)
+      case .remove(let name, _): return try cluster.remove(name, on: host)
+      case .rotate: return try cluster.rotate(on: host, isRequested: true)
+      case .replaceAuthorities(_, let others):
+        return cluster.replaceAuthorities(on: host, copyingTo: others)
+      case .upgrade: return try cluster.upgrade(host)
+      case .rollBack: return try cluster.rollBack(host)
+      case .backUp: try cluster.takeBackup(on: host)
+      case .restore: return try cluster.restore(on: host)
+      case .reconnect(_, let address): return try cluster.reconnect(host, to: address)
+      case .powerOn:
+        (cluster.hosts[host].isPowered, cluster.hosts[host].isDestroyed) = (true, false)
+        return [ModelCluster.start(host, waits: false)]
+      }
+      return []
+    }
+  }
+}

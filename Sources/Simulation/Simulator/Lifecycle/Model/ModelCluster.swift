@@ -1,0 +1,164 @@
+import Base
+import ClusterCore
+
+/// The hosts, stores, network and clocks of a lifecycle simulation.
+///
+/// Every decision comes from the plans of `ClusterCore`. The model performs their steps, as the
+/// target `Cluster` does on a real host. It is a value, so a run can be copied after any effect.
+struct ModelCluster {
+  var hosts: [ModelHost] = [] { didSet { changes += 1 } }
+  /// `init` and each restore add a store.
+  var stores: [ModelClusterStore] = [] { didSet { changes += 1 } }
+  var backup: ModelBackup?
+  var now = WallTime(milliseconds: 1_800_000_000_000)
+  var terms = CertificateTerms()
+  var bug: LifecycleBug?
+  /// The first safety rule that an effect has broken.
+  var violation: String?
+  /// Whether a new CA has started signing without some hosts, because its deadline had passed.
+  var hasPassedRotationDeadline = false
+  /// The number of writes to `hosts` and `stores`.
+  private(set) var changes = 0
+  private var lastID = 0
+
+  static let podRange = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16)
+
+  /// A failure that may end by itself, such as a timeout.
+  struct Unavailable: Error {
+    let operation: String
+  }
+
+  mutating func nextID() -> Int {
+    lastID += 1
+    return lastID
+  }
+
+  mutating func require(_ rule: Bool, _ message: String) {
+    if !rule, violation == nil { violation = message }
+  }
+
+  func time(on host: Int) -> WallTime {
+    WallTime(milliseconds: now.milliseconds + hosts[host].clockOffsetMilliseconds)
+  }
+
+  func plan(of host: Int) throws -> HostRecord {
+    guard let plan = hosts[host].files.plan else { throw Unavailable(operation: "read the plan") }
+    return plan
+  }
+
+  /// Returns the host's history with the records of a store.
+  func history(of host: Int, adding store: Int) -> HostHistory {
+    var history = hosts[host].files.history
+    history.record(stores[store].records)
+    return history
+  }
+
+  // MARK: - Connections
+
+  func host(at address: IPv4Address) -> Int? {
+    hosts.lastIndex { $0.address == address && $0.isPowered }
+  }
+
+  func reaches(_ client: Int, _ server: Int) -> Bool {
+    guard let processes = hosts[server].processes else { return false }
+    return client == server || !processes.isLoopbackOnly && hosts[client].side == hosts[server].side
+  }
+
+  /// Returns true if `host` accepts the certificate of `peer`.
+  func verifies(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
+    guard let certificate = hosts[peer].files.certificate else { return false }
+    let now = checksDates ? time(on: host) : nil
+    return hosts[host].files.authorities?.verifies(certificate, at: now) == true
+  }
+
+  /// Returns true if mutual TLS with a deny list succeeds.
+  func connects(_ client: Int, _ server: Int) -> Bool {
+    reaches(client, server) && verifies(client, server) && verifies(server, client)
+      && !hosts[server].files.history.removed.contains(hosts[client].files.certificate?.uid ?? "")
+  }
+
+  /// Returns the control plane hosts that accept a request of `client`. Their bootstrap port
+  /// ignores the dates of client certificates and the deny list.
+  func bootstrapServers(of client: Int, at addresses: [IPv4Address]? = nil) -> [Int] {
+    (addresses ?? hosts[client].others(with: .controlPlane).map(\.address)).compactMap(host(at:))
+      .filter {
+        hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && reaches(client, $0)
+          && verifies(client, $0) && verifies($0, client, checksDates: false)
+      }
+  }
+
+  // MARK: - The store
+
+  /// Returns the hosts whose members vote in the store of `host`'s member and respond to it.
+  func reachableVoters(of host: Int) -> [Int] {
+    guard let store = hosts[host].files.member?.store else { return [] }
+    return hosts.indices.filter { peer in
+      guard hosts[peer].processes != nil, let data = hosts[peer].files.member, data.store == store
+      else { return false }
+      return stores[store].members.contains { $0.id == data.id } && connects(host, peer)
+    }
+  }
+
+  /// Returns the store of the host's member, if that member has a quorum.
+  func servingStore(on host: Int) -> Int? {
+    guard let store = hosts[host].files.member?.store else { return nil }
+    let voters = reachableVoters(of: host)
+    return voters.contains(host) && voters.count > stores[store].voters.count / 2 ? store : nil
+  }
+
+  /// Returns a host whose member serves the requests of `client`.
+  func endpoint(for client: Int, includesOwn: Bool = true) throws -> Int {
+    if includesOwn, servingStore(on: client) != nil { return client }
+    for record in hosts[client].others(with: .store) {
+      if let server = host(at: record.address), connects(client, server),
+        servingStore(on: server) != nil
+      {
+        return server
+      }
+    }
+    throw Unavailable(operation: "connect to the store")
+  }
+
+  /// Returns the store that serves the requests of `client`.
+  func store(for client: Int, includesOwn: Bool = true) throws -> Int {
+    let server = try endpoint(for: client, includesOwn: includesOwn)
+    return hosts[server].files.member?.store ?? 0
+  }
+
+  /// The store refuses a removal that would leave too few reachable members.
+  mutating func removeMember(_ id: UInt64, through server: Int) throws {
+    guard let store = servingStore(on: server) else { return }
+    let remaining = reachableVoters(of: server).count { hosts[$0].files.member?.id != id }
+    guard remaining > stores[store].voters.count(where: { $0.id != id }) / 2 else {
+      throw Unavailable(operation: "remove a member")
+    }
+    stores[store].members.removeAll { $0.id == id }
+  }
+
+  /// Does what a running member without data does: it creates a store, or joins one that lists it.
+  mutating func startMember(on host: Int) {
+    guard hosts[host].processes != nil, hosts[host].files.member == nil,
+      let plan = hosts[host].files.plan, plan.roles.contains(.store)
+    else { return }
+    guard !hosts[host].others(with: .store).isEmpty else {
+      require(stores.isEmpty, "\(plan.name) created an empty store")
+      hosts[host].files.member = add(ModelClusterStore(members: []), on: plan)
+      return
+    }
+    guard let store = try? store(for: host, includesOwn: false),
+      let entry = stores[store].members(for: plan).entry, entry.name.isEmpty,
+      let index = stores[store].members.firstIndex(of: entry)
+    else { return }
+    stores[store].members[index].name = hosts[host].memberName
+    hosts[host].files.member = ModelHost.MemberData(store: store, id: entry.id)
+  }
+
+  /// Adds a store whose only member is on `host`.
+  mutating func add(_ store: ModelClusterStore, on host: HostRecord) -> ModelHost.MemberData {
+    var store = store
+    let (id, own) = (UInt64(nextID()), store.members(for: host))
+    store.members = [MemberPlan.Entry(id: id, name: own.name, peerURLs: [own.peerURL])]
+    stores.append(store)
+    return ModelHost.MemberData(store: stores.count - 1, id: id)
+  }
+}

@@ -1,0 +1,36 @@
+import Base
+import ClusterCore
+
+/// A store as one linearizable value. The scenario `store` tests its replication.
+struct ModelClusterStore {
+  var members: [MemberPlan.Entry]
+  private(set) var records = HostRecords()
+  var authorities: ModelAuthorities? { didSet { revision += 1 } }
+  /// The value that a user has written last.
+  var userValue = 0
+  /// Increases with each change that a host agent watches.
+  private(set) var revision = 1
+
+  init(members: [MemberPlan.Entry]) {
+    self.members = members
+  }
+
+  /// A new member votes only after it has started.
+  var voters: [MemberPlan.Entry] { members.filter { !$0.name.isEmpty } }
+
+  mutating func commit(_ writes: [HostRecords.Write]) {
+    for write in writes { records.apply(write) }
+    revision += 1
+  }
+
+  func members(for host: HostRecord) -> MemberPlan {
+    MemberPlan(name: host.name + "-store", peerURL: "\(host.address.bits)", members: members)
+  }
+}
+
+/// A backup archive.
+struct ModelBackup {
+  let manifest: BackupManifest
+  let files: ModelHost.Files
+  let store: ModelClusterStore
+}

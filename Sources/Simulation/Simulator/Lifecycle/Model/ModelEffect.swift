@@ -1,0 +1,29 @@
+/// One atomic action of a command or a host agent. A crash can follow each of them.
+struct ModelEffect {
+  /// The step of a plan, or a text. It describes the effect in a report.
+  let step: Any
+  /// Returns the effects that come next, before all others that are waiting.
+  let run: (inout ModelCluster) throws -> [ModelEffect]
+
+  /// Creates an effect that observes the cluster and decides on further effects.
+  init(_ step: Any, run: @escaping (inout ModelCluster) throws -> [ModelEffect]) {
+    (self.step, self.run) = (step, run)
+  }
+
+  /// Creates an effect that has no further effects.
+  static func write(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self {
+    Self(step) { cluster in
+      try body(&cluster)
+      return []
+    }
+  }
+}
+
+extension Array {
+  /// Returns one effect for each step of a plan.
+  func effects(_ perform: @escaping (inout ModelCluster, Element) throws -> [ModelEffect])
+    -> [ModelEffect]
+  {
+    map { step in ModelEffect(step) { try perform(&$0, step) } }
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import ClusterCore
+
+typealias HostRecord = ClusterCore.Host
+
+/// A machine with its cluster directory and its processes.
+struct ModelHost {
+  let name: String
+  let address: IPv4Address
+  var files = Files()
+  var isPowered = true
+  /// The machine never starts again.
+  var isDestroyed = false
+  /// Hosts reach each other only on the same side of a partition.
+  var side = 0
+  var clockOffsetMilliseconds: Int64 = 0
+  var installedVersion = 1
+  /// Nil while the host is stopped.
+  var processes: Processes?
+  /// The response that a running `keelson join` has received.
+  var admission: (host: HostRecord, credentials: Credentials)?
+
+  /// The cluster directory. Each write is atomic and durable.
+  struct Files {
+    var plan: HostRecord?
+    var joinSecret: Int?
+    var servers = HostList()
+    var history = HostHistory()
+    var authorities: ModelAuthorities?
+    var certificate: ModelCertificate?
+    var member: MemberData?
+    var memberDraft: MemberData?
+    var journal: RestoreJournal?
+    var replacedServers = ReplacedServers()
+    var tableVersion = 1
+    var previousVersion: Int?
+    /// The version that was running during the last backup before an upgrade.
+    var backedUpVersion: Int?
+  }
+
+  struct MemberData {
+    let store: Int
+    let id: UInt64
+  }
+
+  struct Processes {
+    /// By component.
+    var versions: [String: Int]
+    /// Only the member is running.
+    var isMemberOnly = false
+    /// The member accepts no connections from other hosts.
+    var isLoopbackOnly = false
+    var agent = Agent()
+  }
+
+  /// The memory of the host agent.
+  struct Agent {
+    var watchedStore: Int?
+    var revision = 0
+    var savedServers: HostList?
+    var savedAuthorities: ModelAuthorities?
+    var rotationHosts = RotationPlan.Hosts()
+  }
+
+  /// The response to a request to join or to renew.
+  struct Credentials {
+    let authorities: ModelAuthorities
+    let servers: HostList
+    let certificate: ModelCertificate
+  }
+
+  var roles: HostRoles { files.plan?.roles ?? [] }
+  var memberName: String { name + "-store" }
+  var runsAgent: Bool { processes?.isMemberOnly == false }
+
+  var components: [String] {
+    (roles.contains(.store) ? ["member"] : [])
+      + (roles.contains(.controlPlane) ? ["apiserver"] : []) + ["agent"]
+  }
+
+  func others(with role: HostRoles) -> [HostRecord] {
+    files.servers.hosts(with: role, beside: name)
+  }
+
+  /// Keeps the host's own copy if that is newer.
+  mutating func save(_ authorities: ModelAuthorities) {
+    if authorities.generation >= files.authorities?.generation ?? 0 {
+      files.authorities = authorities
+    }
+  }
+}
