@@ -1826,13 +1826,14 @@ run `keelson store alarm disarm`.
 ## Recover a single-member store
 
 A single-member store has no peer from which to copy intact data. If the member cannot repair a damaged file by itself,
-it prints the file's name and exits with status 1. Restore a backup: `keelson help snapshots`.
+it prints the file's name and exits with status 1. Restore a backup (`keelson help backups`) or a snapshot
+(`keelson help snapshots`).
 
 If only the write-ahead log is damaged, you can keep the writes that precede the damage instead of restoring a backup.
-Start the member once with the flag shown in its error message, for example:
+Add the flag from the error message to `keelson up`, or to the usual command of a member that you start yourself:
 
 ```sh
-keelson store serve --data-dir /srv/m1 --discard-log-from=wal/0000000000000001.wal:2560
+keelson up --discard-log-from=wal/0000000000000001.wal:2560
 ```
 
 When you start a member with `--discard-log-from`, all writes after the given log position are lost. The member moves
@@ -5682,15 +5683,36 @@ certificates from a control plane host, authenticating with a certificate from `
 
 Control plane hosts accept an expired host certificate in a renewal request. A cluster therefore recovers automatically
 if its certificates expire while it is powered off. Renewal is refused if the host was removed from the cluster, or if
-its Node object was deleted while the host was off. A multi-host cluster cannot recover if it stays powered off until
-its CAs expire.
+its Node object was deleted while the host was off.
 
-The CAs are kept in the store, Keelson's etcd. The CAs' private keys are encrypted with `pki/cluster.key`, which only
-control plane hosts have. When a CA is rotated, each step of the rotation takes effect on all hosts immediately.
+The CAs are kept in the store, Keelson's etcd, and each host has a copy in `pki/authorities.json`. The CAs' private keys
+are encrypted with `pki/cluster.key`, which only control plane hosts have.
 
-Run `keelson certs rotate-ca` on a control plane host, and only while all hosts are running. If a host was offline
-during two of the three steps of a CA rotation, run `keelson reset --force` on that host. Then join the host again with
-a token from `keelson token create --replace NAME`, where `NAME` is the host's name.
+Run `keelson certs rotate-ca` on a control plane host. A host that misses two rotation steps can no longer connect, so
+steps 2 and 3 wait until every host has applied the previous step:
+
+- `keelson certs rotate-ca` waits for 20 seconds, then fails and names the hosts. `--force` continues without them.
+- An automatic step 2 waits for at most half of the validity that the old CA had left at step 1. An automatic step 3
+  waits without a limit.
+- Hosts that run version 0.1.6 or earlier do not report their CAs. Keep them running during a rotation.
+
+If a host has missed steps 1 and 2, copy `pki/authorities.json` to it from a control plane host, and run `keelson up`. If
+it has also missed step 3, run `keelson reset --force` on it, and join it again with a token from
+`keelson token create --replace NAME`.
+
+## Replace CAs that are not valid
+
+The components cannot start if a CA was created while the clock was ahead. The same applies to a multi-host cluster that
+was powered off until its CAs expired. To recover without losing data:
+
+1. Correct the clock of every host.
+2. Run `keelson certs replace-ca`. In a multi-host cluster, run it on one control plane host, and then copy
+   `pki/authorities.json` from that host to all other hosts.
+3. Run `keelson up` on every host, starting with the control plane hosts. The command times out until a majority of the
+   store members is running; the started processes keep running.
+4. Update every copy of the kubeconfig.
+
+`keelson certs replace-ca` does not change a CA that is valid.
 
 ## Use a single CA
 
@@ -5713,9 +5735,9 @@ administrator's certificate.
 |---|---|
 | A certificate or its key is missing or damaged | Both are reissued within an hour, or immediately by `keelson certs renew`. A node that loses `pki/hosts/client.crt` or its key must join again. |
 | A CA's certificate or key is missing or damaged | That CA's certificates are not renewed, and `keelson certs` and `keelson up` fail. The error is logged in `logs/supervise.log`. Restore the file from a backup. |
-| Both the certificate and the key of a CA are missing | `keelson up` creates a new CA. Existing copies of the kubeconfig do not trust the new CA. |
-| The clock is earlier than the start of a CA's validity | No certificates are replaced, and `keelson up` fails. Set the clock. |
-| The clock was temporarily years ahead | The wrong time may have started a CA rotation. If only step 1 has run, `keelson up` undoes it. If step 2 has run, `keelson up` fails. To recover, delete the certificate and key of each CA that the error lists. |
+| Both the certificate and the key of a CA are missing | In a single-host cluster, `keelson up` creates a new CA, which existing copies of the kubeconfig do not trust. In a multi-host cluster, it writes both files again. |
+| The clock is earlier than the start of a CA's validity | No certificates are replaced, and `keelson up` fails. Set the clock. If it is correct, see "Replace CAs that are not valid". |
+| The clock was temporarily years ahead | The wrong time may have started a CA rotation. If only step 1 has run, `keelson up` undoes it. If step 2 has run, `keelson up` fails. To recover, run `keelson certs replace-ca`. |
 
 Restoring a copy of the cluster directory undoes any CA rotations since the copy was made.
 
@@ -6114,6 +6136,9 @@ cluster:
 keelson down
 keelson up
 ```
+
+In a multi-host cluster, do this on each host with the `store` role. You can also create the file before `keelson init` or
+`keelson join`.
 
 ## Key file format
 
@@ -6992,7 +7017,7 @@ keelson store verify /var/lib/keelson/store/s1   # checks the files of a stopped
 |---|---|
 | One member has the alarm, and writes succeed | The member is repairing its data from the other members, and the alarm clears automatically. Check that member's disk |
 | Writes are rejected | The members' data differs, and no majority of members has the same data. Replace the members that have incorrect data, then run `keelson store alarm disarm` |
-| The store's only member exits and reports a damaged file | Restore a backup. If only the write-ahead log is damaged, `keelson store serve --discard-log-from` keeps the writes before the damage |
+| The store's only member exits and reports a damaged file | Restore a backup. If only the write-ahead log is damaged, `keelson up --discard-log-from` keeps the writes before the damage |
 
 More information: `keelson help corruption`, `keelson help backups`.
 
@@ -7163,8 +7188,9 @@ role gives full access to the cluster, and expires after 2 hours. To keep a toke
 instead of the token: `keelson join` then reads it from standard input.
 
 A host cannot join with the name of an existing host or Node. To replace a host, run
-`keelson token create --replace NAME`. The resulting token works only once, and only for a host named `NAME`. The new
-host takes over the existing Node, with its labels, taints and pods.
+`keelson token create --replace NAME`. The resulting token works only once, and only for a host named `NAME`. It
+allows that host's roles, unless you set `--roles`. The new host takes over the existing Node, with its labels, taints
+and pods.
 
 ## API virtual IP and load balancers
 
@@ -7214,8 +7240,8 @@ see `keelson help host-changes`.
 | Situation | Action |
 |---|---|
 | All hosts were powered off | Start them in any order. If the store has no quorum within 30 seconds, `keelson up` fails. The started processes keep running and wait for the other hosts. |
-| A host lost its disk | Run `keelson token create --replace NAME --roles ROLES` on a control plane host, then join the host again with the same address. |
-| A host lost only its `store` directory | Run `keelson up`. A new store member replaces the old one and copies the data from the other members. |
+| A host lost its disk | Run `keelson token create --replace NAME` on a control plane host, then join the host again with the same address. |
+| A host lost only its `store` directory | Run `keelson up`. A new store member replaces the old one and copies the data from the other members. If there is no other member, `keelson up` fails: restore a backup. |
 | A host has a new address | Run `keelson up --address ADDRESS` on it. See `keelson help host-changes`. |
 
 If a majority of the store members is permanently lost (loss of quorum):
@@ -7686,6 +7712,11 @@ cluster and prints the remaining steps. If it is interrupted, run it again; `kee
 The new host becomes the only store and control plane host. The old ones are removed with their Nodes and pods, so
 replacements can use their names and addresses. Their PersistentVolumes are kept. If an old one has survived, run
 `keelson reset --force` on it, which keeps its volumes, and join it again under the same name.
+
+A majority of the old store members could return and run as a second cluster. The restored host therefore contacts the
+old store and control plane hosts on port 6444 every few seconds, and each of them stops when it has verified the restore.
+This does not reach hosts that joined after the backup, run version 0.1.6 or earlier, or use `--pki simple`. To stop the
+requests after the old hosts are destroyed, delete `run/replaced-servers.json` in the cluster directory.
 
 Existing kubeconfigs and service account tokens stay valid. The API virtual IP is kept if it is in the new host's
 subnet. Otherwise, choose one with `--api-address`, and change the `server` in your kubeconfigs. `--name`, `--address`
@@ -11210,6 +11241,9 @@ so that clients can resume watches.
 
 ### Cluster management
 
+- **Lifecycle commands follow pure plans.** `ClusterCore/Lifecycle` and `ClusterCore/Backup/Restore` turn observed files,
+  processes, hosts and time into ordered steps, and `Cluster` performs them. The simulator performs the same steps on a
+  model of the hosts, TLS and the store. It therefore tests their choice and order, and the end-to-end tests cover their I/O.
 - **Certificate rotation depends only on the certificate files and the clock.** Each rotation step renames a single
   file, so any process can resume an interrupted rotation.
 - **Each host manages only its own processes.** `up`, `down`, `status` and `upgrade` therefore use the same code in
@@ -11848,6 +11882,7 @@ keelson simulate --story disruption --first 7 --seeds 1 --verbose    # run one s
 | `control-plane` | Processes that are killed, or paused until their lease expires; slow watches; lost nodes; concurrent edits | At every store revision: rollout surge, availability, leadership, finalizers and evictions. At the end: the final state |
 | `workloads` | The same faults as `control-plane`, with one controller tested in each run | The invariants, intermediate states and final state of that controller |
 | `pod-life` | A kill or power loss after each operation of the node agent and pod supervisor; eviction; shutdown | Containers keep running, no container starts twice, and no resources leak |
+| `lifecycle` | A kill or power loss after each step of `init`, `join`, a removal, a CA rotation, an upgrade or a restore; partitions; clock jumps | Repeating the command finishes it; one store has a quorum, and all acknowledged writes; hosts, members and CAs agree; an upgrade keeps the quorum |
 
 `keelson simulate --scenario workloads` runs a separate simulation for each controller that it covers. To run only one
 of these simulations, pass its name to `--story`. To simulate another controller, write a type that conforms to
