@@ -29,6 +29,9 @@ private func later(_ seconds: Int64) -> WallTime {
       try RestorePlan.steps(for: observed)
     }
     observed = safe
+    (observed.mayLoseEncryption, observed.isForced) = (true, true)
+    #expect(throws: RestoreRefusal.encryptionIsUnknown) { try RestorePlan.steps(for: observed) }
+    observed = safe
     observed.respondingHosts = ["c2"]
     #expect(throws: RestoreRefusal.serversRespond(["c2"])) { try RestorePlan.steps(for: observed) }
     observed.isForced = true

@@ -48,14 +48,12 @@ struct ClusterRestore {
     observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
+    observed.mayLoseEncryption =
+      target.source.members.isEmpty && present?.members.isEmpty != false && !store.isEncrypted
+      && !values.boolean("allow-unencrypted")
     let planned = try RestorePlan.steps(for: observed)
     if present == nil { try checkHost(for: target) }
     for warning in target.warnings { complain("Warning: \(warning)") }
-    if target.source.members.isEmpty, !store.isEncrypted, observed.isNewHost {
-      complain(
-        "Warning: the backup is from a host without a store member, so it has no store encryption "
-          + "key; to encrypt the restored store, see 'keelson help encryption'")
-    }
     for step in planned {
       try await perform(step, target: target, store: store, present: present, lock: lock)
     }

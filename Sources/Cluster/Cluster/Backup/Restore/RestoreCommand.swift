@@ -30,6 +30,9 @@ extension Command {
       "api-address", .text,
       help: "virtual IP for the API server on a new host, or \"none\" (default: the old one, if it "
         + "is in this host's subnet)")
+    flags.declare(
+      "allow-unencrypted", .boolean,
+      help: "restore a backup from a host without a store member, without encrypting the store")
     VolumeRestore.declareFlags(in: &flags)
     S3Flags.declare(in: &flags)
     return flags

@@ -16,6 +16,8 @@ public struct RestoreObservation: Hashable, Sendable {
   public var isConfirmed = false
   public var isForced = false
   public var bug: LifecycleBug?
+  /// Whether the restore might turn off the store's encryption without the user's consent.
+  public var mayLoseEncryption = false
 
   public init(manifest: BackupManifest, now: WallTime) {
     (self.manifest, self.now) = (manifest, now)
@@ -64,6 +66,7 @@ public enum RestorePlan {
     guard observed.respondingHosts.isEmpty || observed.isForced else {
       throw .serversRespond(observed.respondingHosts)
     }
+    if observed.mayLoseEncryption { throw .encryptionIsUnknown }
     guard observed.requiredBytes <= observed.availableBytes else {
       throw .diskIsFull(requiredBytes: observed.requiredBytes, available: observed.availableBytes)
     }

@@ -12,6 +12,7 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
   /// The new host has the name or the address of this host, which stays in the cluster.
   case conflict(Host)
   case noPodRange
+  case encryptionIsUnknown
 
   public var message: String {
     switch self {
@@ -30,6 +31,9 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
     case .conflict(let host):
       "this host has the name or the address of the node \(host.name) (\(host.address))"
     case .noPodRange: "the pod CIDR has no free /24 subnet for this host"
+    case .encryptionIsUnknown:
+      "the backup is from a host without a store member, so it has no store encryption key, "
+        + "even if the store was encrypted"
     }
   }
 
@@ -45,6 +49,9 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
     case .hostWasRemoved: "run 'keelson reset --force' first (volumes are kept)"
     case .conflict: "use a different --name or --address; to replace that node, use both of its own"
     case .noPodRange: "use --name with the name of an old control plane host"
+    case .encryptionIsUnknown:
+      "save any key as pki/store-encryption.key in the cluster directory (see 'keelson help "
+        + "encryption'), or use --allow-unencrypted"
     }
   }
 }
