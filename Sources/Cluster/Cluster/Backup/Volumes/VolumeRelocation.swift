@@ -3,6 +3,7 @@ import CommandKit
 import EtcdAPI
 import JSON
 import NodeAgent
+import NodeAgentCore
 import Objects
 import ReconcilerKit
 import Registry
@@ -22,8 +23,8 @@ struct VolumeRelocation {
       guard let namespace = claim?["namespace"]?.string, let name = claim?["name"]?.string else {
         return
       }
-      for pod in try await access.list(.pod, in: namespace).objects where isStranded(pod, name) {
-        try await delete(pod, access)
+      for pod in try await access.list(.pod, in: namespace).objects {
+        if try await isStranded(pod, name, access) { try await delete(pod, access) }
       }
       return
     }
@@ -56,15 +57,19 @@ struct VolumeRelocation {
     return try await access.client.txn(request).succeeded
   }
 
-  /// Whether the pod uses the claim on another node, where it can no longer run.
-  private func isStranded(_ pod: StoredObject, _ claim: String) -> Bool {
-    let spec = pod.json["spec"]
-    guard let assigned = spec?["nodeName"]?.string, !assigned.isEmpty, assigned != node,
-      pod.pod?.hasEnded != true
+  /// Whether the pod uses the claim on another node, or at another path. The path that a node has
+  /// received for a pod never changes.
+  private func isStranded(_ pod: StoredObject, _ claim: String, _ access: ObjectAccess)
+    async throws -> Bool
+  {
+    guard let assigned = pod.json["spec"]?["nodeName"]?.string, !assigned.isEmpty,
+      pod.pod?.hasEnded != true, pod.pod?.claims.contains(claim) == true
     else { return false }
-    return (spec?["volumes"]?.array ?? []).contains {
-      $0["persistentVolumeClaim"]?["claimName"]?.string == claim
-    }
+    guard assigned == node else { return true }
+    let key = Bytes(joining: [NodeKeys(node: node).desiredPods, Bytes(pod.meta.uid)])
+    let desired = try await access.client.get(key).flatMap { try? JSONValue(parsing: $0.value) }
+    let path = desired?["claims"]?[claim]?["spec"]?["local"]?["path"]?.string
+    return path != nil && path != data.path
   }
 
   /// Deletes the pod without waiting for its node, unless nothing would replace it.
@@ -72,7 +77,7 @@ struct VolumeRelocation {
     let name = "\(pod.meta.namespace)/\(pod.meta.name)"
     guard pod.meta.controller != nil else {
       return complain(
-        "Warning: the pod \(name) is assigned to a lost node and has no controller; "
+        "Warning: the pod \(name) uses the volume's old location and has no controller; "
           + "delete it with 'kubectl delete --force', and create it again")
     }
     try await access.forceDelete(pod: pod)
