@@ -108,6 +108,24 @@ private func time(minutes: Int64) -> WallTime {
     #expect(series.expired(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
   }
 
+  @Test func `deletes old backups of removed hosts only if newer ones satisfy the retention`() {
+    let removed = [
+      "scheduled-c-9-0a1b2c3d-20251231T120000Z.tar", "pre-upgrade-c9-0a1b2c3d-20200131T120000Z.db",
+    ]
+    let kept = [
+      "scheduled-c9-0a1b2c3d-20260102T120000Z.tar", "scheduled-c2-0a1b2c3d-20200131T120000Z.tar",
+      "scheduled-c9-ffffffff-20200131T120000Z.tar", "pre-upgrade-c1-0a1b2c3d-20200131T120000Z.tar",
+      "scheduled-c9-0a1b2c3d-20200131T120000Z.tar.keep",
+    ]
+    func expired(own: [String]) -> [String] {
+      series.expired(
+        among: kept + removed + own, newest: name(0), retention: 2, currentHosts: ["c1", "c2"])
+    }
+    #expect(expired(own: [name(0)]) == [])
+    #expect(expired(own: [name(-1), name(0)]) == removed)
+    #expect(expired(own: [name(-60 * 1440), name(0)]) == [removed[1]])
+  }
+
   @Test func `deletes nothing if the new backup is missing`() {
     #expect(series.expired(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
   }

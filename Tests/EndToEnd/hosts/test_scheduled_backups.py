@@ -90,10 +90,39 @@ class Schedule(test_backups.Case):
         self.assertIn("backups kept", c2.run("keelson reset"))
         self.assertLessEqual(set(before), set(files(c2)))
 
+    @lab.slow(20)
+    def test_volumes_that_cannot_be_copied_are_reported_and_removed_hosts_expire(self):
+        host, = self.machines("m1")
+        host.run("keelson init --runtime process")
+        spec = {"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"}, "hostPath": {"path": "/srv"},
+                "claimRef": {"namespace": "default", "name": "db"}}
+        create(host, {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "static"}, "spec": spec})
+        host.run("keelson backups config --volumes --retention 1")
+        for command in "backups run", "backups", "backup /a.tar --volumes", "backup --verify /a.tar", "restore /a.tar --volumes-only":
+            self.assertIn("1 PVC (default/db)", host.run(f"keelson {command} 2>&1"))
+        self.assertRegex(host.fails("keelson status >&2"), "BackupIncomplete: .*default/db")
+        removed = f"scheduled-old-{files(host)[0].split('-')[2]}-20200101T000000Z.tar"
+        host.kubectl("annotate", "pv", "static", "keelson.dev/external-backup=true")
+        self.assertNotIn("default/db", host.run(f"touch {DIRECTORY}/backups/{removed}; keelson backups run 2>&1; keelson status"))
+        self.assertNotIn(removed, files(host))
+
+    @lab.slow(30)
+    def test_a_backup_without_the_store_encryption_key_needs_a_decision(self):
+        c1, c2, new = self.machines("c1", "c2", "new")
+        c1.run("keelson init --runtime process")
+        c2.join(c1, "control-plane")
+        self.assertIn("no store encryption key", c2.run("keelson backup /backup.tar"))
+        write(new, "/backup.tar", read(c2, "/backup.tar"))
+        for host in c1, c2:
+            host.power_off()
+        self.assertIn("--allow-unencrypted", new.fails("keelson restore /backup.tar"))
+        self.assertNotIn(", encrypted", new.run("keelson restore /backup.tar --allow-unencrypted; keelson reset --force"))
+        new.run(f"mkdir -p {DIRECTORY}/pki; umask 077; openssl rand -hex 32 > {DIRECTORY}/pki/store-encryption.key")
+        self.assertIn(", encrypted", new.run("keelson restore /backup.tar"))
+
 
 class Volumes(test_backups.Case):
-    DESCRIBE = """python3 -c 'import os, sys, zlib
-os.chdir(sys.argv[1])
+    DESCRIBE = """python3 -c 'import os, zlib
 for name in [b".", *sorted(os.listdir(b"."))]:
     s = os.lstat(name)
     attributes = {a: os.getxattr(name, a) for a in sorted(os.listxattr(name, follow_symlinks=False))}
@@ -111,6 +140,10 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         volume = control.kubectl("get", "pvc", name, "-ojsonpath={.spec.volumeName}")
         return control.kubectl("get", "pv", volume, "-ojsonpath={.spec.local.path}")
 
+    def run_in(self, host, directory, script):
+        """Runs the script with the programs of the test's host, because a machine may have no Python."""
+        return lab.run("sh", "-ec", script, cwd=f"/proc/{host.pid}/root{directory}").stdout
+
     def start(self, control, node, **options):
         """Starts a pod that appends each number first to the volume `a`, and then to `b`."""
         script = "[ -e /a/log ] && exec sleep 3600; while :; do i=$((i+1)); echo $i >> /a/log; echo $i >> /b/log; usleep 500; done"
@@ -126,8 +159,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         control.run("keelson init --roles store,control-plane")
         node.join(control)
         self.start(control, node)
-        node.run(f"cd {self.data(control, 'files')}; {self.FILL}")
-        expected = node.run(self.DESCRIBE + self.data(control, "files"))
+        expected = self.run_in(node, self.data(control, "files"), f"{self.FILL}; {self.DESCRIBE}")
         control.run("keelson backup /plain.tar; keelson backup /backup.tar --volumes")
         self.assertIn("without --volumes", control.fails("keelson restore /plain.tar --volumes --yes"))
         self.assertIn("its node n1 is running", control.run("keelson restore /backup.tar --volumes-only"))
@@ -145,11 +177,25 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         first, second = map(int, logs.split())
         self.assertIn(first - second, (0, 1))
         path = self.data(new, "files")
-        self.assertEqual(new.run(self.DESCRIBE + path), expected)
+        self.assertEqual(self.run_in(new, path, self.DESCRIBE), expected)
         self.assertIn("No space left", new.fails(f"head -c 40m /dev/zero > {path}/large"))
         new.run(f"rm {path}/large; echo newer > {path}/file")
         self.assertIn("kept the existing data", new.run("keelson restore /backup.tar --volumes-only"))
         self.assertEqual(new.run(f"cat {path}/file"), "newer\n")
+
+    @lab.slow(40)
+    def test_pods_use_the_restored_volumes_in_another_cluster_directory(self):
+        host, = self.machines("m1")
+        host.run("keelson init")
+        create(host, claim("files"), stateful_set("idle", "exec sleep 3600", ["files"]))
+        host.kubectl("rollout", "status", "statefulset/idle")
+        old = f"{self.data(host, 'files')}/file"
+        host.run(f"echo saved > {old}; keelson backup /backup.tar --volumes; echo old > {old}; keelson down")
+        host.environment["KEELSON_DIR"] = f"{DIRECTORY}/other"
+        host.run(f"mkdir $KEELSON_DIR; cp {DIRECTORY}/registries.yaml $KEELSON_DIR; keelson restore /backup.tar --volumes")
+        lab.until(lambda: host.run("keelson exec idle-0 -- cat /files/file || true") == "saved\n",
+                  lambda: host.run("keelson why pod/idle-0"))
+        self.assertNotIn("deleted", host.run("keelson restore /backup.tar --volumes-only"))
 
     @lab.slow(60)
     def test_a_frozen_pod_is_always_thawed_and_never_restarted(self):

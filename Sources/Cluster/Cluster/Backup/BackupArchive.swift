@@ -2,6 +2,7 @@ import Base
 import ClusterCore
 import CommandKit
 import Crypto
+import JSON
 import Linux
 
 /// A backup archive whose checksums have been verified. It keeps the file open.
@@ -17,11 +18,14 @@ final class BackupArchive {
   let entries: [Entry]
   /// The files of the cluster directory, by relative path.
   let clusterFiles: [String: Bytes]
+  /// Nil if the backup was taken without `--volumes`, or if its index is invalid.
+  let volumeIndex: VolumeIndex?
   private let reader: BackupReader
 
   private static let clusterFilesBytesMax = 64 << 20
 
   var isEncrypted: Bool { reader.makeKey != nil }
+  var omittedVolumes: OmittedVolumes? { OmittedVolumes(claims: volumeIndex?.omittedClaims ?? []) }
 
   /// Reads and verifies the whole file. Prints the progress if `steps` is given.
   convenience init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: Steps?)
@@ -44,25 +48,28 @@ final class BackupArchive {
     let reader = try BackupReader(path: path, name: name, makeKey: makeKey, steps: steps)
     var entries: [Entry] = []
     var files: [String: Bytes] = [:]
+    var index: VolumeIndex?
     var (entry, contents, room) = (Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax)
     manifest = try reader.read(step: "verifying") { event in
       let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
+      let isIndex = entry.path == VolumeBackup.indexPath
       switch event {
       case .begin(let path): entry = Entry(path: path)
       case .contents(let bytes):
         entry.sizeBytes += UInt64(bytes.count)
-        guard isClusterFile else { return }
+        guard isClusterFile || isIndex else { return }
         room -= bytes.count
         guard room >= 0 else { throw BackupArchiveError.damaged("\(entry.path) is too large") }
         contents.write(bytes)
       case .end:
         entries.append(entry)
+        if isIndex { index = VolumeIndex(try? JSONValue(parsing: contents.take())) }
         guard isClusterFile else { return }
         files[String(entry.path.dropFirst(BackupFormat.clusterPrefix.count))] = contents.take()
       }
     }
     (self.name, self.reader, self.entries) = (name, reader, entries)
-    (sizeBytes, clusterFiles) = (reader.sizeBytes, files)
+    (sizeBytes, clusterFiles, volumeIndex) = (reader.sizeBytes, files, index)
   }
 
   /// Reads the file again, and passes on the entries whose paths start with `prefix`. Throws at

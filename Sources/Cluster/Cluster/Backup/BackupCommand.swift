@@ -43,6 +43,7 @@ extension Command {
           archive = try await backup.write(to: path, includingVolumes: volumes)
         }
         steps.heading(archive.summary)
+        archive.omittedVolumes?.warn(about: "the backup")
         await backup.recordManual(archive)
         return 0
       }
@@ -70,14 +71,19 @@ extension BackupArchive {
       mebibytes(entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
     }
     let hasVolumes = entries.contains { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }
+    let omitted = omittedVolumes.map { "; incomplete, without \($0.text)" } ?? ""
+    let plan = try? ClusterPlan(decoding: clusterFiles["cluster.json"] ?? Bytes())
+    let storeKey =
+      plan?.members.isEmpty == true
+      ? "; no store encryption key, because \(manifest.host) has no store member" : ""
     let protection =
       isEncrypted ? "yes" : "no; the file contains all Secrets and the private keys of the CAs"
     return """
       Backup:     \(name) (\(mebibytes(sizeBytes)), verified)
       Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
-      Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))
+      Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))\(storeKey)
       Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)
-      Volumes:    \(hasVolumes ? size(BackupFormat.volumesPrefix) : "not included")
+      Volumes:    \(hasVolumes ? size(BackupFormat.volumesPrefix) : "not included")\(omitted)
       Encrypted:  \(protection)
       """
   }

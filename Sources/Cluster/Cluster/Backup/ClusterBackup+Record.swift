@@ -16,7 +16,8 @@ extension ClusterBackup {
     )
     var record = BackupRecord(host: host, interval: nil, since: time)
     record.lastSuccess = BackupRecord.Success(
-      time: time, location: archive.name, sizeBytes: Int64(clamping: archive.sizeBytes))
+      time: time, location: archive.name, sizeBytes: Int64(clamping: archive.sizeBytes),
+      omittedVolumes: archive.omittedVolumes)
     let put = PutRequest(
       key: Bytes(BackupRecord.key(of: host) + "/manual"), value: Bytes(record.json.text()))
     do {

@@ -38,12 +38,18 @@ struct BackupDirectory {
   }
 
   /// Deletes the backups that have expired, after the one at `newest` was verified.
-  func prune(after newest: String, retention: Int) throws {
+  func prune(after newest: String, retention: Int, currentHosts: Set<String>? = nil) throws {
     do throws(Errno) {
-      let names = try Files.list(path)
-      for name in series.expired(among: names, newest: Self.name(of: newest), retention: retention)
-      {
-        try Files.remove("\(path)/\(name)")
+      let expired = series.expired(
+        among: try Files.list(path), newest: Self.name(of: newest), retention: retention,
+        currentHosts: currentHosts)
+      for name in expired {
+        do throws(Errno) {
+          try Files.remove("\(path)/\(name)")
+        } catch {
+          // Another host that shares the directory may have deleted it.
+          if error != .notFound { throw error }
+        }
       }
     } catch {
       throw CommandError("cannot delete expired backups in \(path): \(error)")

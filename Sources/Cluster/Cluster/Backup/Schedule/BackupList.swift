@@ -15,7 +15,9 @@ struct BackupList {
     try add(directory: directory.backups)
     if let plan = try ClusterPlan.read(directory), plan.roles.isServer {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
-      if let failure = backup.savedSchedule().record.lastFailure, !backup.isRunning {
+      let record = backup.savedSchedule().record
+      if let last = record.lastSuccess { last.omittedVolumes?.warn(about: last.location) }
+      if let failure = record.lastFailure, !backup.isRunning {
         complain("Warning: the last backup failed at \(failure.time.rfc3339): \(failure.message)")
       }
       let access = StoreAccess(plan: plan, folder: directory, loop: loop)

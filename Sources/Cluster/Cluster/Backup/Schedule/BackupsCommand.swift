@@ -72,6 +72,7 @@ extension Command {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: Steps())
       if let success = try await backup.run(isForced: true) {
         say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
+        success.omittedVolumes?.warn(about: "the backup")
       }
       return 0
     }
@@ -88,6 +89,9 @@ extension Command {
         let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
         if let success = try await backup.run(isForced: false) {
           logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
+          if let omitted = success.omittedVolumes {
+            logger.warn("backup is incomplete", ["omitted": omitted.text])
+          }
         }
         return 0
       } catch {

@@ -67,18 +67,20 @@ struct ScheduledBackup {
     if action == .wait { return nil }
     schedule.begin(settingsRevision: stored.revision, now: now)
     try save(schedule)
-    let path: String
+    let archive: BackupArchive
     if case .upload(let pending) = action, Files.exists(pending) {
-      path = pending
+      let passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
+      archive = try BackupArchive(path: pending, passphrase: passphrase, steps: steps)
     } else {
-      path = try await write(settings)
-      schedule.awaitUpload(of: settings.s3 == nil ? nil : path, now: now)
+      archive = try await write(settings)
+      schedule.awaitUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
       try save(schedule)
     }
+    let path = archive.name
     let location = try settings.s3.map { try upload(path, to: $0, keeping: settings.retention) }
     let success = BackupRecord.Success(
       time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
-      sizeBytes: Int64(clamping: try Files.status(path).size))
+      sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes)
     schedule.succeed(success)
     return success
   }
@@ -94,15 +96,15 @@ struct ScheduledBackup {
     }
   }
 
-  private func write(_ settings: BackupSettings) async throws -> String {
+  private func write(_ settings: BackupSettings) async throws -> BackupArchive {
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
     let path = try await target.unusedPath(settings.format, loop: loop)
     var backup = ClusterBackup(plan: plan, directory: directory, loop: loop, steps: steps)
     backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
     backup.keepsReserve = true
-    _ = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
-    try target.prune(after: path, retention: settings.retention)
-    return path
+    let archive = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
+    try target.prune(after: path, retention: settings.retention, currentHosts: try hostNames())
+    return archive
   }
 
   /// Returns the object's URL.
@@ -112,13 +114,17 @@ struct ScheduledBackup {
     let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
     let name = BackupDirectory.name(of: path)
     try client.upload(path, to: prefix.appending(name), steps: steps)
-    let names = try client.list(prefix.appending(series.prefix)).compactMap {
+    let names = try client.list(prefix).compactMap {
       $0.key.removingPrefix(prefix.key)
     }
-    for expired in series.expired(among: names, newest: name, retention: retention) {
-      try client.delete(prefix.appending(expired))
-    }
+    let expired = series.expired(
+      among: names, newest: name, retention: retention, currentHosts: try hostNames())
+    for object in expired { try client.delete(prefix.appending(object)) }
     return prefix.appending(name).description
+  }
+
+  private func hostNames() throws -> Set<String> {
+    Set(try plan.otherHosts(in: directory).map(\.name) + [plan.hostName])
   }
 
   private func save(_ schedule: BackupSchedule) throws {

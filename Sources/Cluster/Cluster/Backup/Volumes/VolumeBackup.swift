@@ -39,6 +39,7 @@ struct VolumeBackup {
       }
     }
     var index = VolumeIndex()
+    index.omittedClaims = objects.objects.compactMap(Self.omittedClaim).sorted()
     for (agent, volumes) in agents { try copy(volumes, from: agent, to: writer, &index) }
     try writer.begin(Self.indexPath)
     try writer.write(Bytes(index.json.text(.indented) + "\n"))
@@ -66,20 +67,25 @@ struct VolumeBackup {
     }
   }
 
+  /// Returns "" for a PersistentVolume without a claim.
+  private static func claim(of volume: StoredObject) -> String {
+    ["namespace", "name"].compactMap { volume.json["spec"]?["claimRef"]?[$0]?.string }
+      .joined(separator: "/")
+  }
+
+  /// Returns the claim of a volume that no backup covers. A released volume still has its data.
+  private static func omittedClaim(of volume: StoredObject) -> String? {
+    let (annotations, name) = (volume.meta.annotations, claim(of: volume))
+    let isCovered =
+      annotations[nodeAnnotation] != nil || annotations[OmittedVolumes.annotation] == "true"
+    return isCovered || name.isEmpty ? nil : name
+  }
+
   /// Returns nil for a PersistentVolume that is not copied.
   private func volume(_ object: StoredObject) throws -> VolumeIndex.Volume? {
     let (spec, meta) = (object.json["spec"], object.meta)
-    let claim = ["namespace", "name"].compactMap { spec?["claimRef"]?[$0]?.string }
-      .joined(separator: "/")
-    let phase = object.json["status"]?["phase"]
-    guard let node = meta.annotations[Self.nodeAnnotation] else {
-      if phase == "Bound" {
-        complain(
-          "Warning: the data of the PVC \(claim) is not in the backup, because Keelson did not "
-            + "provision its PersistentVolume \(meta.name); back it up separately")
-      }
-      return nil
-    }
+    let (claim, phase) = (Self.claim(of: object), object.json["status"]?["phase"])
+    guard let node = meta.annotations[Self.nodeAnnotation] else { return nil }
     // The node is deleting its data.
     if phase == "Released", spec?["persistentVolumeReclaimPolicy"] == "Delete" { return nil }
     guard
@@ -101,6 +107,10 @@ struct VolumeBackup {
       throw CommandError("cannot back up \(subject): \(error.message)", advice: error.advice)
     }
   }
+}
+
+extension OmittedVolumes {
+  func warn(about backup: String) { complain("Warning: \(message(about: backup)); \(Self.fix)") }
 }
 
 extension ClusterBackup {

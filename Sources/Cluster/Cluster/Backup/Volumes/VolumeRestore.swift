@@ -2,7 +2,6 @@ import Base
 import ClusterCore
 import CommandKit
 import EventLoop
-import JSON
 import Linux
 import NodeAgent
 import NodeAgentCore
@@ -15,8 +14,6 @@ struct VolumeRestore {
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
-
-  private static let indexBytesMax = 64 << 20
 
   private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
   private var staging: String { directory.run + "/restored-volumes" }
@@ -52,16 +49,11 @@ struct VolumeRestore {
       throw CommandError(
         "cannot restore volumes: the backup \(archive.name) was taken without --volumes")
     }
-    var contents = ByteBuffer()
-    if entry.sizeBytes <= indexBytesMax {
-      try archive.read(prefix: entry.path) { event in
-        if case .contents(let bytes) = event, contents.count < indexBytesMax {
-          contents.write(bytes)
-        }
-      }
-    }
-    guard let index = VolumeIndex(try? JSONValue(parsing: contents.take())) else {
+    guard let index = archive.volumeIndex else {
       throw CommandError("cannot restore volumes: \(entry.path) in \(archive.name) is invalid")
+    }
+    if let omitted = archive.omittedVolumes {
+      complain("Warning: \(omitted.message(about: "the backup")); restore that data separately")
     }
     return index
   }

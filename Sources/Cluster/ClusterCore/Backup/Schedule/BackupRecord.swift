@@ -20,8 +20,12 @@ public struct BackupRecord: Hashable, Sendable {
     /// A path on the host, or an `s3://` URL.
     public let location: String
     public let sizeBytes: Int64
+    public let omittedVolumes: OmittedVolumes?
 
-    public init(time: WallTime, location: String, sizeBytes: Int64) {
+    public init(
+      time: WallTime, location: String, sizeBytes: Int64, omittedVolumes: OmittedVolumes? = nil
+    ) {
+      self.omittedVolumes = omittedVolumes
       self.time = time
       self.location = location
       self.sizeBytes = sizeBytes
@@ -64,7 +68,8 @@ public struct BackupRecord: Hashable, Sendable {
     if let success = json?["lastSuccess"], let time = Self.time(success["time"]) {
       lastSuccess = Success(
         time: time, location: success["location"]?.string ?? "",
-        sizeBytes: success["sizeBytes"]?.int64 ?? 0)
+        sizeBytes: success["sizeBytes"]?.int64 ?? 0,
+        omittedVolumes: OmittedVolumes(success["omittedVolumes"]))
     }
     if let failure = json?["lastFailure"], let time = Self.time(failure["time"]) {
       lastFailure = Failure(
@@ -83,6 +88,7 @@ public struct BackupRecord: Hashable, Sendable {
       [
         "time": .string($0.time.rfc3339), "location": .string($0.location),
         "sizeBytes": .number(JSONNumber($0.sizeBytes)),
+        "omittedVolumes": $0.omittedVolumes?.json ?? .null,
       ]
     }
     object["lastFailure"] = lastFailure.map {

@@ -6,6 +6,11 @@ public import Base
 ///     scheduled-c1-0a1b2c3d-20260131T120000Z.tar
 public struct BackupSeries: Hashable, Sendable {
   public let prefix: String
+  private let clusterID: String
+
+  /// A trial restore makes a second cluster with the same ID, which counts the hosts of the first
+  /// as removed. This minimum age protects their backups.
+  private static let removedHostAge = Duration.seconds(30 * 86_400)
 
   public enum Format: String, CaseIterable, Sendable {
     case archive = ".tar"
@@ -13,7 +18,7 @@ public struct BackupSeries: Hashable, Sendable {
     case storeSnapshot = ".db"
   }
 
-  public enum Kind: String, Sendable {
+  public enum Kind: String, CaseIterable, Sendable {
     case scheduled
     case preUpgrade = "pre-upgrade"
   }
@@ -21,6 +26,7 @@ public struct BackupSeries: Hashable, Sendable {
   /// `clusterID` keeps apart clusters that share a directory or a bucket, and a host name.
   public init(_ kind: Kind, host: String, clusterID: String) {
     prefix = "\(kind.rawValue)-\(host)-\(clusterID)-"
+    self.clusterID = clusterID
   }
 
   public func name(at time: WallTime, _ format: Format) -> String {
@@ -36,12 +42,37 @@ public struct BackupSeries: Hashable, Sendable {
   }
 
   /// Returns the files to delete after the backup `newest` has succeeded. It is never among them.
-  public func expired(among names: [String], newest: String, retention: Int) -> [String] {
+  ///
+  /// With `currentHosts`, the result includes the old backups of the cluster's removed hosts, if
+  /// this series has `retention` newer ones.
+  public func expired(
+    among names: [String], newest: String, retention: Int, currentHosts: Set<String>? = nil
+  ) -> [String] {
     guard let latest = time(of: newest), names.contains(exactly: newest) else { return [] }
     let others = names.compactMap { name in time(of: name).map { (name: name, time: $0) } }
       .filter { $0.name != newest }.sorted { $0.time < $1.time }
     // Backups with a later time were taken before the clock was set back. They must expire too.
     let oldestFirst = others.filter { $0.time > latest } + others.filter { $0.time <= latest }
-    return oldestFirst.dropLast(max(0, retention - 1)).map(\.name)
+    let own = oldestFirst.dropLast(max(0, retention - 1)).map(\.name)
+    let kept = oldestFirst.suffix(max(0, retention - 1)).map(\.time) + [latest]
+    guard let currentHosts, kept.count >= retention else { return own }
+    let aged = WallTime(milliseconds: latest.milliseconds - Self.removedHostAge.milliseconds)
+    let limit = kept.reduce(aged, min)
+    return own
+      + names.filter { name in
+        origin(of: name).map { !currentHosts.contains($0.host) && $0.time < limit } ?? false
+      }
+  }
+
+  /// Returns nil unless the file is an automatic backup of this cluster.
+  private func origin(of name: String) -> (host: String, time: WallTime)? {
+    for kind in Kind.allCases {
+      guard let stem = name.removingPrefix(kind.rawValue + "-")?.split(atLast: "-")?.before,
+        let host = String(stem).removingSuffix("-" + clusterID),
+        let time = BackupSeries(kind, host: host, clusterID: clusterID).time(of: name)
+      else { continue }
+      return (host, time)
+    }
+    return nil
   }
 }

@@ -4,6 +4,8 @@ public import JSON
 /// The list of the volumes in a backup.
 public struct VolumeIndex: Hashable, Sendable {
   public var volumes: [Volume] = []
+  /// The claims, as `NAMESPACE/NAME`, whose volumes could not be copied.
+  public var omittedClaims: [String] = []
 
   public struct Volume: Hashable, Sendable {
     /// The name of the PersistentVolume.
@@ -50,6 +52,7 @@ public struct VolumeIndex: Hashable, Sendable {
       volume.part = Int(part)
       volumes.append(volume)
     }
+    omittedClaims = (json?["omittedClaims"]?.array ?? []).compactMap(\.string)
   }
 
   public var json: JSONValue {
@@ -61,6 +64,8 @@ public struct VolumeIndex: Hashable, Sendable {
         "part": .number(JSONNumber(Int64(volume.part))),
       ]
     }
-    return ["volumes": .array(entries)]
+    return [
+      "volumes": .array(entries), "omittedClaims": .array(omittedClaims.map(JSONValue.string)),
+    ]
   }
 }
