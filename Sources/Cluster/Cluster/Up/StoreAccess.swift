@@ -22,6 +22,12 @@ struct StoreAccess {
 }
 
 extension ClusterPlan {
+  /// On a worker node, which can read only a part of the store, the names of the control plane
+  /// hosts. Nil on other hosts.
+  public var controlPlaneHostsOfWorker: [String]? {
+    roles.isServer ? nil : others(with: .controlPlane).map(\.name)
+  }
+
   fileprivate func storeAccess(
     in folder: ClusterDirectory
   ) -> (endpoints: [String], credentials: StoreCredentials) {

@@ -1,4 +1,5 @@
 import Base
+import Cluster
 import CommandKit
 import EtcdAPI
 import EventLoop
@@ -88,10 +89,41 @@ enum ObjectCommand {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
         options: configuration.options, loop: loop)
-      let value = try await body(values, ObjectAccess(client: client, admission: admission), loop)
-      await client.close()
-      return value
+      do {
+        let value = try await body(values, ObjectAccess(client: client, admission: admission), loop)
+        await client.close()
+        return value
+      } catch let error as StoreError {
+        guard let folder else { throw error }
+        let endpoints = configuration.endpoints
+        throw wrongHost(error, command: flags.command, directory: folder, endpoints) ?? error
+      }
     }
+  }
+
+  /// Returns the explanation of an error whose cause is that the command cannot work on this host.
+  private static func wrongHost(
+    _ error: StoreError, command: String, directory: String, _ endpoints: [String]
+  ) -> (any Error)? {
+    let host = LocalStore.Host.process
+    let start = "error: '\(command)' connects directly to the store, and does not use a kubeconfig"
+    if case .status(.permissionDenied) = error,
+      let hosts = try? ClusterPlan.read(ClusterDirectory(directory))?.controlPlaneHostsOfWorker
+    {
+      return ObjectFailure(
+        "\(start); this host is a worker node, which has no permission for that.\n"
+          + "Run the command on a control plane host (\(hosts.joined(separator: ", "))), "
+          + "or use kubectl.")
+    }
+    let ports = endpoints.compactMap { $0.split(atLast: ":").flatMap { UInt16($0.after) } }
+    guard !error.isRefusal, !Files.exists(host.clientFilePath),
+      !ports.contains(where: { host.isListening?($0) == true })
+    else { return nil }
+    return ObjectFailure(
+      "\(start); there is no cluster in \(directory).\n"
+        + "For a remote cluster, use kubectl, or run the command on a control plane host. For a "
+        + "cluster on this host, run the command as its owner, set KEELSON_DIR, or run 'keelson up'."
+    )
   }
 
   /// Without this note, a user whose kubectl points elsewhere could change the wrong cluster.
