@@ -37,7 +37,8 @@ import Testing
       scene.why(.deployment, "old") == """
         deployment/old has 0 of 1 pod available because pod/\(old) may have stopped: node/\(node) \
         is not sending heartbeats: its node agent is not running or cannot reach the store; start \
-        the node agent, or delete the Node if the host is permanently gone.
+        the node agent, or, if its host is permanently lost, run 'keelson hosts remove \(node)' \
+        (in a single-host cluster, 'kubectl delete node \(node)').
         """)
   }
 

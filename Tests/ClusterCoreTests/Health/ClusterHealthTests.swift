@@ -142,6 +142,57 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == [])
   }
 
+  @Test mutating func `a backup without some volumes is reported until a complete one follows`() {
+    func record(_ host: String, days: Int64, omitted: Int) -> BackupRecord? {
+      var record = BackupRecord(host: host, interval: .seconds(86_400), since: time(days: -1))
+      record.lastSuccess = .init(
+        time: time(days: days), location: "/b", sizeBytes: 1,
+        omittedVolumes: OmittedVolumes(claims: (0..<omitted).map { "shop/db-\($0)" }))
+      return BackupRecord(record.json)
+    }
+    snapshot.backups = [record("c1", days: -1, omitted: 12)].compactMap(\.self)
+    let health = ClusterHealth(snapshot)
+    #expect(snapshot.ids == ["BackupIncomplete"] && health.needsAction)
+    #expect(health.findings[0].message.contains("12 PVCs (shop/db-0, "))
+    #expect(health.json["backup"]?["summary"]?.string?.hasSuffix("db-9, and 2 more)") == true)
+    snapshot.backups? += [record("c2", days: 0, omitted: 0)].compactMap(\.self)
+    #expect(snapshot.ids == [])
+  }
+
+  @Test mutating func `the fix for a lost host can be run on the hosts that are left`() {
+    snapshot.powerOff(0)
+    snapshot.hosts.swapAt(0, 3)
+    #expect(ClusterHealth(snapshot).findings[0].fix.hasSuffix("'keelson hosts remove c1' on c2"))
+    snapshot.powerOff(1)
+    snapshot.members[2].servesReads = false
+    for index in [0, 2] { snapshot.edit(index) { $0.reachesStore = false } }
+    #expect(ClusterHealth(snapshot).findings[0].fix.contains("first recover the quorum"))
+    #expect(!ClusterHealth(snapshot).text.contains("keelson restore"))
+    snapshot.powerOff(2)
+    let findings = ClusterHealth(snapshot).findings
+    #expect(findings.count == 4 && findings.allSatisfy { $0.fix.contains("keelson restore FILE") })
+    #expect(!ClusterHealth(snapshot).text.contains("hosts remove"))
+  }
+
+  @Test mutating func `a hung supervisor explains a process that is not restarted`() throws {
+    snapshot.edit(3) { ($0.hungSupervisorPID, $0.components[1].state) = (42, .notRunning) }
+    snapshot.edit(3) { $0 = HostHealth($0.json) ?? $0 }
+    #expect(snapshot.ids == ["SupervisorHung"])
+    #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("run 'kill -KILL 42' on n1"))
+  }
+
+  @Test mutating func `raising the quota of a store does not add a control plane`() {
+    snapshot.members[0].errors = ["memberID:1 alarm:NOSPACE "]
+    (snapshot.members[0].sizeBytes, snapshot.startCommand) = (100, "keelson store up")
+    #expect(ClusterHealth(snapshot).text.contains("'keelson store up --quota-backend-bytes 200'"))
+  }
+
+  @Test func `a certificate is expiring in the last sixth of its lifetime`() {
+    let lifetime = Lifetime(start: now, end: time(days: 60))
+    let states = [-1, 49, 50, 60].map { lifetime.state(at: time(days: $0)) }
+    #expect(states == [.notYetValid, .valid, .expiring, .expired])
+  }
+
   @Test mutating func `text from another host is escaped`() {
     snapshot.edit(3) { $0.components = [.init(name: "a\"\\\n", kind: .dns, state: .notRunning)] }
     #expect(ClusterHealth(snapshot).metrics.hasSuffix(#"host="n1",subject="a\"\\\n"} 1"# + "\n"))

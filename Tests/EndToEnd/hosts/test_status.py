@@ -232,6 +232,32 @@ class OneControlHost(StatusCase):
         self.assertIn("components", get("hosts/client"))
         self.assertIn("not a control plane host", lab.run("curl", "-sk", "-d{}", f"https://{self.n1.address}:6444/v1/discover").stdout)
 
+    @lab.slow(10)
+    def test_the_fix_for_a_hung_supervisor_works(self):
+        self.start("--runtime process")
+        c1, n1 = self.c1, self.n1
+        n1.run(f"kill -STOP {n1.pid_of('supervise')}")
+        finding, = self.await_findings(c1, "SupervisorHung n1")
+        self.follow(n1, finding, "kill")
+        self.follow(n1, finding, "keelson up")
+        self.await_findings(c1)
+        # The supervisor cannot write to a read-only file, so its heartbeat stays outdated.
+        heartbeat = f"{DIRECTORY}/run/supervise.heartbeat"
+        self.assertEqual(n1.run(f"cat {heartbeat}").split()[0], n1.pid_of("supervise"))
+        outdated = f"echo {n1.pid_of('supervise')} -99 '' > /old; mount --bind /old {heartbeat}; mount -o remount,bind,ro {heartbeat}"
+        self.check("no heartbeat", commands(n1, outdated, f"umount {heartbeat}"), "SupervisorHung n1")
+
+    @lab.slow(25)
+    def test_why_and_get_explain_where_they_work(self):
+        self.start("--runtime process")
+        laptop = self.enterContext(Machine("laptop", 3))
+        laptop.run("mkdir -p /root/.kube; cat > /root/.kube/config", input=(self.c1.disk / "kubeconfig").read_text())
+        for command in "keelson why node/n1", "keelson get pods":
+            self.assertRegex(self.n1.fails(command), r"(?s)is a worker node.*control plane host \(c1\), or use kubectl")
+            self.assertRegex(laptop.fails(command), "(?s)does not use a kubeconfig.*use kubectl")
+        self.c1.run("keelson down")
+        self.assertIn("store is not responding", self.c1.fails("keelson get pods --command-timeout 1s"))
+
     def fill(self, until):
         body = json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "data": {"k": "x" * 400_000},
                            "metadata": {"generateName": "filler-", "labels": {"filler": "yes"}}})
@@ -250,11 +276,14 @@ class OneControlHost(StatusCase):
         c1 = self.c1
         c1.kubectl("apply", "-f-", input=json.dumps(lab.pod("running", nodeName="n1")))
         c1.kubectl("wait", "--for=condition=Ready", "pod/running")
+        c1.kubectl("create", "namespace", "unused")
         self.fill(until="StoreAlmostFull")
         self.await_findings(c1, "StoreAlmostFull")
         self.fill(until="StoreNoSpace")
         finding, = self.await_findings(self.n1, "StoreNoSpace")
-        c1.kubectl("delete", "pod/running", *re.search("for a pod, add '(.*)'", finding["fix"])[1].split())
+        with self.assertRaisesRegex(AssertionError, "space exceeded"):
+            c1.kubectl("delete", "namespace", "unused", "--wait=false")
+        c1.kubectl(*re.search("'kubectl (delete pod [^']*)'", finding["fix"])[1].replace("NAME", "running").split())
         c1.kubectl("delete", "configmaps", "-lfiller")
         self.follow(c1, self.status(c1)["findings"][0], "keelson store compact")
         self.await_findings(c1)

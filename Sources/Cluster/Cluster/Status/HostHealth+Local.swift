@@ -35,6 +35,7 @@ extension HostHealth {
   private init(_ status: ClusterStatus, plan: ClusterPlan, directory: ClusterDirectory) throws {
     self.init(version: ProductVersion.text, time: Machine.wallTime(), directory: directory.path)
     uptimeSeconds = status.supervisor.map(Self.age)
+    if status.isSupervisorHung { hungSupervisorPID = status.supervisor.map { Int64($0.pid) } }
     if let address = plan.membership?.host.address {
       var kernel = try NetlinkSocket(.route)
       hasAddress = try kernel.addresses(.v4).contains { $0.address == .v4(address) }

@@ -13,6 +13,7 @@ import StoreClient
 /// The state of the cluster's processes on this host.
 struct ClusterStatus {
   var supervisor: ProcessStatus?
+  var isSupervisorHung = false
   var members: [Member] = []
   var nodes: [Node] = []
   var components: [Component] = []
@@ -96,6 +97,8 @@ struct ClusterStatus {
     let stored = try await StoredState.read(access)
 
     var view = ClusterStatus(supervisor: try processes.supervisor())
+    view.isSupervisorHung =
+      view.supervisor.map(SupervisorHeartbeat(directory: folder).isHung) == true
     (view.members, view.apiServers) = try await (members, servers)
     view.reachesStore = stored.records != nil
     var reports: [String: ProxyReport] = [:]
@@ -206,7 +209,8 @@ struct ClusterStatus {
 
   var table: String {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]
-    rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : "running"))
+    let running = isSupervisorHung ? "not responding" : "running"
+    rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : running))
     if let keeper { rows.append(keeper.row) }
     for member in members {
       let health = member.probe.health

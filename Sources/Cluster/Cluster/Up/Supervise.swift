@@ -21,6 +21,7 @@ final class Supervise {
   private let certificates: CertificateWatch
   private let firewall: FirewallMonitor
   private let backups: BackupTimer
+  private let heartbeat: SupervisorHeartbeat
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private let host: CoreHost<ProcessSupervision>
@@ -62,6 +63,7 @@ final class Supervise {
     certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: folder, logger: logger)
     backups = BackupTimer(directory: folder, loop: loop, logger: logger)
+    heartbeat = SupervisorHeartbeat(directory: folder)
     host = CoreHost(ProcessSupervision(), on: loop)
     do throws(Errno) {
       system = try ClusterProcesses(folder: folder)
@@ -93,6 +95,7 @@ final class Supervise {
 
   /// Serves until SIGTERM.
   func run() throws(Failure) {
+    heartbeat.record()
     do throws(Errno) {
       signals = try SignalSource([.child, .terminate, .interrupt, .hangUp], loop: loop) {
         [weak self] in
@@ -122,7 +125,9 @@ final class Supervise {
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
     let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
     let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
+    let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.record)
     loop.run { isStopping }
+    heartbeats.cancel()
     polls.cancel()
     rotations.cancel()
     repairs.cancel()
@@ -181,6 +186,8 @@ final class Supervise {
     guard let program else { return }
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
+    // The new binary keeps the PID, and may be of a release that writes no heartbeat.
+    heartbeat.remove()
     let error = Process.become([program, "supervise", "--dir", folder.path])
     logger.error(
       "failed to restart the cluster supervisor with the new binary; the old binary keeps running",

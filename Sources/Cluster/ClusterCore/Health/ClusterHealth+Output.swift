@@ -50,7 +50,8 @@ extension ClusterHealth {
     let schedule = scheduledBackups.isEmpty && lastBackup != nil ? "; no scheduled backups" : ""
     guard let (host, success) = lastBackup else { return "none yet" + schedule }
     return "\(Units.duration(seconds: age(of: success.time))) ago, \(success.location)"
-      + (isSingleHost ? "" : " (\(host))") + schedule
+      + (isSingleHost ? "" : " (\(host))")
+      + (success.omittedVolumes.map { "; incomplete, without \($0.text)" } ?? "") + schedule
   }
 
   /// The ID of the host's first problem, `OK`, or `Unknown` if the host did not report.

@@ -28,7 +28,8 @@ public struct ClusterHealth: Sendable {
     }
     store = StoreHealth(
       members: members, isComplete: !snapshot.omitsOtherHosts,
-      isReachable: snapshot.hosts.contains { $0.report?.reachesStore == true })
+      isReachable: snapshot.hosts.contains { $0.report?.reachesStore == true },
+      startCommand: snapshot.startCommand)
     let offsets = snapshot.hosts.filter { $0.report != nil }.map(\.clockOffsetSeconds).sorted()
     // With an even number of hosts, the candidate that is closer to the local clock wins.
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
@@ -36,7 +37,7 @@ public struct ClusterHealth: Sendable {
     let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings)
+        + apiAddressFindings + backupFindings + incompleteBackup)
   }
 
   /// The findings without their consequences.
@@ -96,11 +97,17 @@ public struct ClusterHealth: Sendable {
     if isSingleHost, local?.report?.uptimeSeconds == nil { return [] }
     let responding = store.members.count { $0.isVoter && $0.failure == nil }
     let required = store.voterCount / 2 + 1
+    let lostMajority =
+      "if a majority is permanently lost, but one member has its data, follow 'keelson help "
+      + "troubleshooting'\n"
+    let lostAll =
+      "if no member has its data, run 'keelson restore FILE'; see 'keelson help backups'"
     let fix =
       responding >= required
       ? "open TCP port 2380 between the store hosts, and check the members' logs and disks"
       : "start the failed members; if they are running, check this host's network\n"
-        + "if a majority is permanently lost, follow 'keelson help troubleshooting'"
+        + (store.voterCount > 1 ? lostMajority : "")
+        + (responding == 0 ? lostAll : "")
     return [
       Finding(
         .noQuorum, severity: .critical,
@@ -188,6 +195,16 @@ public struct ClusterHealth: Sendable {
   }
 
   func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
+
+  private var incompleteBackup: [Finding] {
+    let last = scheduledBackups.compactMap(\.lastSuccess).max { $0.time < $1.time }
+    guard let omitted = last?.omittedVolumes else { return [] }
+    return [
+      Finding(
+        .backupIncomplete, omitted.message(about: "the last scheduled backup"),
+        fix: OmittedVolumes.fix + "\nthen run 'keelson backups run' on a control plane host")
+    ]
+  }
 
   private var backupFindings: [Finding] {
     let fix = "fix the cause, then run 'keelson backups run' on that host"

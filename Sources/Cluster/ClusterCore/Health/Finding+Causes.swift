@@ -36,6 +36,8 @@ extension Finding {
     case .hostRemoved, .addressChanged, .hostUnreachable, .hostStopped:
       // The other nodes report their missing routes to this host.
       return isSameHost && (isProcess || isMember) || effect.id == .networkProblem
+    // Nothing restarts a failed process.
+    case .supervisorHung: return isSameHost && (isProcess || isMember)
     case .diskFull:
       let isDiskPressure = effect.id == .nodePressure && effect.subject.hasSuffix("/DiskPressure")
       return isSameHost && (isProcess || isMember || isDiskPressure)

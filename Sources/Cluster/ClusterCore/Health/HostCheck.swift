@@ -72,7 +72,7 @@ struct HostCheck {
       return finding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)" + tolerance,
         fix: "start the host and check its network; if it is running, run 'keelson status' there\n"
-          + "if it is permanently lost, run 'keelson hosts remove \(host.name)'")
+          + lostFix)
     case .unreachable(let reason) where host.isKubeletPortUnreachable && heartbeat == true:
       return finding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)",
@@ -86,6 +86,20 @@ struct HostCheck {
         .hostAgentDown, subject: "keeper", "the host agent on \(title) is unreachable: \(reason)",
         fix: fix)
     }
+  }
+
+  /// Removing a host requires a control plane host and a quorum.
+  private var lostFix: String {
+    let controlPlane = cluster.snapshot.hosts.first { other in
+      if case .unreachable = other.response { false } else { other.roles.contains(.controlPlane) }
+    }
+    guard let controlPlane else {
+      return "if every control plane host is permanently lost, run 'keelson restore FILE' on a new "
+        + "host; see 'keelson help backups'"
+    }
+    let first = cluster.store.hasQuorum == false ? "first recover the quorum, then " : ""
+    return "if it is permanently lost, \(first)run 'keelson hosts remove \(host.name)'"
+      + (controlPlane.name == cluster.local?.name ? "" : " on \(controlPlane.name)")
   }
 
   private func hostAgentDown(_ state: String) -> Finding {
@@ -111,6 +125,15 @@ struct HostCheck {
           .hostStopped,
           severity: cluster.isSingleHost && cluster.store.hasQuorum != true ? .critical : .warning,
           "the cluster supervisor is not running\(onHost)", fix: start))
+    }
+    if let pid = report.hungSupervisorPID {
+      found.append(
+        finding(
+          .supervisorHung,
+          "the cluster supervisor\(onHost) does not respond, so it restarts no processes, renews "
+            + "no certificates and takes no backups",
+          fix: "run 'kill -KILL \(pid)'\(onHost), then '\(cluster.snapshot.startCommand)'; the "
+            + "other processes keep running"))
     }
     if !report.hasAddress {
       found.append(
@@ -163,10 +186,8 @@ struct HostCheck {
   /// Returns one finding for each kind of problem, because certificates usually expire together.
   private func certificates(_ report: HostHealth) -> [Finding] {
     let now = report.time
-    let invalid = report.certificates.filter {
-      $0.lifetime.map { $0.end <= now || $0.isAhead(of: now) } ?? true
-    }
-    let overdue = report.certificates.filter { $0.lifetime?.isOverdue(at: now) == true }
+    let invalid = report.certificates.filter { $0.lifetime?.state(at: now).isUsable != true }
+    let overdue = report.certificates.filter { $0.lifetime?.state(at: now) == .expiring }
     return [(Finding.ID.certificateInvalid, invalid), (.certificateExpiring, overdue)].compactMap {
       id, group in
       guard id == .certificateInvalid || invalid.isEmpty,

@@ -16,6 +16,7 @@ extension HostHealth {
     (self.members, self.components, self.nodes) = (members, components, nodes)
     (self.disks, self.certificates) = (disks, certificates)
     uptimeSeconds = json["uptimeSeconds"]?.amount
+    hungSupervisorPID = json["hungSupervisorPID"]?.int64.flatMap { $0 > 0 ? $0 : nil }
     hasAddress = json["hasAddress"] == true
     holdsAPIAddress = json["holdsAPIAddress"] == true
     reachesStore = json["reachesStore"] == true
@@ -27,6 +28,7 @@ extension HostHealth {
     [
       "version": .string(version), "time": .string(time.rfc3339), "directory": .string(directory),
       "uptimeSeconds": .integer(uptimeSeconds), "hasAddress": .bool(hasAddress),
+      "hungSupervisorPID": .integer(hungSupervisorPID),
       "holdsAPIAddress": .bool(holdsAPIAddress), "reachesStore": .bool(reachesStore),
       "registration": .string(registration.rawValue), "unreadableKeys": .integer(unreadableKeys),
       "members": .array(members.map(\.json)), "components": .array(components.map(\.json)),

@@ -9,6 +9,8 @@ public struct HostHealth: Hashable, Sendable {
   public var directory: String
   /// The time since the cluster supervisor started, or nil if it is not running.
   public var uptimeSeconds: Int64?
+  /// The PID of the cluster supervisor, if it is hung.
+  public var hungSupervisorPID: Int64?
   /// Whether an interface has the address that the host joined with.
   public var hasAddress = true
   public var holdsAPIAddress = false

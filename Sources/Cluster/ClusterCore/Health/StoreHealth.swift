@@ -7,12 +7,17 @@ public struct StoreHealth: Sendable {
   public let hasQuorum: Bool?
   /// Whether `members` lists every member.
   let isComplete: Bool
+  private let startCommand: String
 
   /// The store raises the NOSPACE alarm at the quota, and clears it below this percentage.
   private static let alarmClearPercent: Int64 = 95
   private static let warningPercent: Int64 = 80
 
-  public init(members: [MemberHealth], isComplete: Bool = true, isReachable: Bool = false) {
+  public init(
+    members: [MemberHealth], isComplete: Bool = true, isReachable: Bool = false,
+    startCommand: String = "keelson up"
+  ) {
+    self.startCommand = startCommand
     self.members = members
     self.isComplete = isComplete
     hasQuorum =
@@ -61,7 +66,8 @@ public struct StoreHealth: Sendable {
         "alarm CORRUPT: the data of store member \(subject) is damaged; its log has the details",
         fix: "the member repairs itself from the others, which clears the alarm; check its disk\n"
           + "if the alarm stays, follow 'keelson help corruption', then run "
-          + "'keelson store alarm disarm'")
+          + "'keelson store alarm disarm'\n"
+          + "if no member has intact data, run 'keelson restore FILE'")
     }
   }
 
@@ -71,7 +77,7 @@ public struct StoreHealth: Sendable {
     return [
       Finding(
         .storeAlmostFull, "the store uses \(Self.usage(largest)), and rejects writes at its quota",
-        fix: Self.spaceFix(largest))
+        fix: spaceFix(largest))
     ]
   }
 
@@ -82,18 +88,20 @@ public struct StoreHealth: Sendable {
       "alarm NOSPACE: the store uses \(Self.usage(member)); objects cannot be created or changed",
       fix: hasRoom
         ? "the store has enough space; run 'keelson store alarm disarm'"
-        : Self.spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
+        : spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
     )
   }
 
-  /// A graceful deletion first updates the pod, which the alarm prevents.
-  private static func spaceFix(_ member: MemberHealth) -> String {
+  /// A graceful deletion and a finalizer first update the object, which the alarm prevents.
+  private func spaceFix(_ member: MemberHealth) -> String {
     let quota = min(member.quotaBytes, .max / 2) * 2
     return """
-      delete objects that you do not need; for a pod, add '--force --grace-period=0'
-      then run 'keelson status' again for the new revision, and compact the history: \
-      'keelson store compact \(member.revision)'
-      or raise the quota on each store host: 'keelson up --quota-backend-bytes \(quota)'
+      delete large objects that you do not need, such as ConfigMaps and Secrets; for a pod, run \
+      'kubectl delete pod NAME --force --grace-period=0'
+      namespaces and objects with finalizers cannot be deleted while the store is full
+      then run 'keelson status' on a store host for the new revision, and compact the history \
+      there: 'keelson store compact \(member.revision)'
+      or raise the quota on each store host: '\(startCommand) --quota-backend-bytes \(quota)'
       """
   }
 }

@@ -110,7 +110,8 @@ public struct Inquiry {
       return Explanation(
         "node/\(name) is not sending heartbeats",
         "its node agent is not running or cannot reach the store",
-        remedy: "start the node agent, or delete the Node if the host is permanently gone")
+        remedy: "start the node agent, or, if its host is permanently lost, run 'keelson hosts "
+          + "remove \(name)' (in a single-host cluster, 'kubectl delete node \(name)')")
     }
     guard node.node?.isReady == false else { return nil }
     let message = NodeSession.readyCondition(of: node)?["message"]?.string ?? ""
