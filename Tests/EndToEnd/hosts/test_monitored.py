@@ -9,8 +9,28 @@ from machines import Machine
 TARGETS = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/targets"
 
 
-@lab.slow(20)
 class Monitored(machines.Case):
+    @lab.slow(130)
+    def test_the_alert_for_a_store_without_a_leader_fires_and_names_the_member(self):
+        first, second = [self.enterContext(Machine(name, number)) for number, name in enumerate(["c1", "s2"], 1)]
+        first.run("keelson init")
+        second.join(first, "store")
+        first.run("keelson addon enable monitoring --set interval=2s")
+
+        def get(path):
+            done = lab.run("nsenter", f"--target={first.pid}", "--net", "curl", "-sf", f"127.0.0.1:9090/api/v1/{path}", check=False)
+            return json.loads(done.stdout or "{}").get("data", {})
+
+        def firing():
+            return [each["labels"] for each in get("alerts").get("alerts", []) if each["state"] == "firing"]
+
+        lab.until(lambda: {rule["health"] for group in get("rules").get("groups", []) for rule in group["rules"]} == {"ok"},
+                  lambda: get("rules"), 90)
+        second.power_off()
+        self.assertEqual(lab.until(firing, lambda: get("alerts"), 180), [
+            {"alertname": "StoreHasNoLeader", "severity": "critical", "job": "kube-etcd", "instance": f"{first.address}:2379"}])
+
+    @lab.slow(20)
     def test_the_components_of_hosts_that_join_later_are_scraped(self):
         first, second, node = [self.enterContext(Machine(name, number))
                                for number, name in enumerate(["c1", "c2", "n1"], 1)]

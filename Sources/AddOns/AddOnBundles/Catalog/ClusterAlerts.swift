@@ -2,7 +2,7 @@ import JSON
 import KubeClientCore
 
 /// The built-in alerts of the add-on `monitoring`. Those about the store, the hosts and the nodes
-/// select findings of `keelson status`, and so have no thresholds of their own.
+/// fire for the findings of `keelson status`.
 enum ClusterAlerts {
   static func object(in namespace: String) -> JSONValue {
     ObjectAddress(
@@ -16,11 +16,16 @@ enum ClusterAlerts {
       "TargetDown", "up == 0", for: "5m",
       summary: "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped."),
     alert(
-      "StoreHasNoLeader", #"keelson_status_finding{id=~"NoQuorum|MemberIsolated"}"#, for: "1m",
-      severity: "critical", summary: "A store member has no leader. Run: keelson status"),
+      "StoreHasNoLeader",
+      either("etcd_server_has_leader == 0", orFinding: "NoQuorum|MemberIsolated"), for: "1m",
+      severity: "critical",
+      summary: "The store has no leader, as seen by {{ $labels.instance }}. Run: keelson status"),
     alert(
-      "StoreAlmostFull", #"max(keelson_status_finding{id="StoreAlmostFull"})"#, for: "5m",
-      severity: "critical", summary: "The store is close to its quota. Run: keelson status"),
+      "StoreAlmostFull",
+      either(
+        "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes >= 0.8",
+        orFinding: "StoreAlmostFull"), for: "5m", severity: "critical",
+      summary: "The store is almost full, as seen by {{ $labels.instance }}. Run: keelson status"),
     alert(
       "ClusterProblem",
       #"""
@@ -39,7 +44,7 @@ enum ClusterAlerts {
     alert(
       "NodeNotReady",
       #"""
-      max by (node) (
+      kube_node_status_condition{condition="Ready",status="true"} == 0 or on (node) max by (node) (
         label_replace(keelson_status_finding{id="NodeNotReady"}, "node", "$1", "subject", "(.*)"))
       """#,
       for: "5m", summary: "Node {{ $labels.node }} is not ready."),
@@ -59,6 +64,12 @@ enum ClusterAlerts {
       "MonitorCannotWrite", "keelson_monitor_disk_failing == 1", for: "1m",
       summary: "New metric samples cannot be written to disk. See: keelson help monitoring"),
   ]
+
+  /// Prefers the members' own series, whose `instance` and `job` labels users route by. The finding
+  /// covers members that cannot be scraped.
+  private static func either(_ members: String, orFinding ids: String) -> JSONValue {
+    .string(#"\#(members) or on () keelson_status_finding{id=~"\#(ids)"}"#)
+  }
 
   private static func alert(
     _ name: JSONValue, _ expression: JSONValue, for duration: JSONValue,
