@@ -229,6 +229,7 @@ let table = [
       "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent",
     ]),
+  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "ImageStoreCore"]),
   Row(
     "Daemons", "Cluster", .shell,
     [
@@ -237,8 +238,8 @@ let table = [
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
+      "ClusterCore",
     ]),
-  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "ImageStoreCore"]),
   Row(
     "Cluster", "Cluster", .shell,
     [

@@ -1,4 +1,4 @@
-import Base
+public import Base
 import Crypto
 import JSON
 import Linux
@@ -10,35 +10,48 @@ public enum CertificateReport: Sendable {
   /// These files are read.
   case files([String])
 
-  func json() throws(Errno) -> JSONValue {
+  /// Returns the state that `keelson status` gives to a certificate with these dates.
+  public typealias Check = @Sendable (_ notBefore: WallTime, _ notAfter: WallTime) -> String
+
+  func json(_ check: Check) throws(Errno) -> JSONValue {
     let rows: [JSONValue] =
       switch self {
-      case .folder(let path): try Self.rows(below: path, prefix: "")
-      case .files(let paths): paths.flatMap { Self.rows(ofFile: $0, named: $0) }
+      case .folder(let path): try Self.rows(below: path, prefix: "", check)
+      case .files(let paths): paths.flatMap { Self.rows(ofFile: $0, named: $0, check) }
       }
     return ["host": .string(try Machine.hostName()), "certificates": .array(rows)]
   }
 
-  private static func rows(below folder: String, prefix: String) throws(Errno) -> [JSONValue] {
+  private static func rows(below folder: String, prefix: String, _ check: Check) throws(Errno)
+    -> [JSONValue]
+  {
     var found: [JSONValue] = []
     for entry in try Files.list(folder).sorted() {
       let path = "\(folder)/\(entry)"
       if entry.hasSuffix(".crt") {
-        found += rows(ofFile: path, named: prefix + entry.dropLast(".crt".count))
+        found += rows(ofFile: path, named: prefix + entry.dropLast(".crt".count), check)
       } else if Files.exists(path + "/.") {
-        found += try rows(below: path, prefix: "\(prefix)\(entry)/")
+        found += try rows(below: path, prefix: "\(prefix)\(entry)/", check)
       }
     }
     return found
   }
 
   /// The file of a CA holds two certificates during a rollover.
-  private static func rows(ofFile path: String, named name: String) -> [JSONValue] {
+  private static func rows(ofFile path: String, named name: String, _ check: Check) -> [JSONValue] {
     do {
-      return try Certificate.all(inPEM: Files.read(path)).map { certificate -> JSONValue in
-        [
+      let certificates = try Certificate.all(inPEM: Files.read(path))
+      let latest = certificates.filter { $0.isSigned(by: $0) }.max { $0.notAfter < $1.notAfter }
+      return certificates.map { certificate -> JSONValue in
+        // A CA may come close to its expiry if its successor already exists.
+        let isSelfSigned = certificate.isSigned(by: certificate)
+        let checked =
+          isSelfSigned && certificate.notAfter > Machine.wallTime()
+          ? latest ?? certificate : certificate
+        return [
           "name": .string(name), "subject": .string(certificate.identity?.commonName ?? ""),
-          "isSelfSigned": .bool(certificate.isSigned(by: certificate)),
+          "isSelfSigned": .bool(isSelfSigned),
+          "state": .string(check(checked.notBefore, checked.notAfter)),
           "notBefore": .string(certificate.notBefore.rfc3339),
           "notAfter": .string(certificate.notAfter.rfc3339),
         ]

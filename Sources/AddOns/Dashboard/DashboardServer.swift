@@ -14,17 +14,20 @@ public struct DashboardServer: DashboardService {
   private let sessions: Sessions
   private let members: MemberReport
   private let certificates: CertificateReport
+  private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
   private let why: WhyReport
 
   /// - Parameters:
   ///   - store: The API server's client of the store.
   ///   - certificates: The report that `/page/api/certificates` gives.
+  ///   - certificateCheck: Determines the state of each certificate in that report.
   ///   - status: Returns the output of `keelson status -o json`; nil without a cluster directory.
   ///   - connect: Makes a client of the one member that has these URLs.
   ///   - explain: Answers as `keelson why` does, from the evidence that the user may read.
   public init(
     store: StoreClient, certificates: CertificateReport,
+    certificateCheck: @escaping CertificateReport.Check,
     status: (@Sendable () async throws -> Bytes)?,
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
     explain: @escaping @Sendable (Evidence) async throws -> Explanation
@@ -32,6 +35,7 @@ public struct DashboardServer: DashboardService {
     sessions = Sessions(store: store)
     members = MemberReport(store: store, connect: connect)
     self.certificates = certificates
+    self.certificateCheck = certificateCheck
     self.status = status.map(StatusReport.init)
     why = WhyReport(explain: explain)
   }
@@ -68,7 +72,7 @@ public struct DashboardServer: DashboardService {
       return APIResponse(json: try await members.json())
     case ("GET", "/page/api/certificates"):
       try asked.check(AccessAttributes(verb: "get", .path(path)))
-      return APIResponse(json: try certificates.json())
+      return APIResponse(json: try certificates.json(certificateCheck))
     case ("GET", "/page/api/status"):
       try asked.check(AccessAttributes(verb: "get", .path(path)))
       guard let status else {

@@ -178,6 +178,7 @@ class Shop(page_rig.BrowserCase):
             self.page.wait("tr b", name)
             row = next(row for row in self.page.each("tr") if row.startswith(name))
             self.assertIn(f"{days:,} days", row)
+            self.assertIn("Valid", row)
         self.look("certificates")
 
     def test_metrics_say_how_to_switch_monitoring_on(self):

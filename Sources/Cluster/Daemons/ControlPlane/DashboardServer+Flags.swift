@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Dashboard
 import EventLoop
@@ -24,6 +25,7 @@ extension DashboardServer {
     let credentials = try values.storeConnection().credentials
     self.init(
       store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files),
+      certificateCheck: { Lifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue },
       status: try folder.map { try StatusProgram(directory: $0.path).inBackground(format: "json") }
     ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)

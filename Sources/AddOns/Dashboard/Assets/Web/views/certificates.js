@@ -7,8 +7,14 @@ import { badge, figures, heading, meter, nothing, placeholder, table } from "../
 import { reading } from "../sources/reading.js";
 
 const DAY_MILLISECONDS = 86_400_000;
-/** Keelson renews with a third of the life left, and `keelson certs` complains at a sixth. */
-const SHARE_LEFT = { due: 1 / 3, overdue: 1 / 6 };
+/** The server determines the state, with the checks of `keelson status`. */
+const HEALTH = {
+  valid: { tone: "good", word: "Valid" },
+  expiring: { tone: "bad", word: "Expires soon" },
+  expired: { tone: "bad", word: "Expired" },
+  notYetValid: { tone: "bad", word: "Not yet valid" },
+  unreadable: { tone: "bad", word: "Unreadable" },
+};
 
 export const certificatesView = {
   id: "certificates",
@@ -28,16 +34,7 @@ function judged(certificate) {
   const [start, end] = [certificate.notBefore, certificate.notAfter].map(Date.parse);
   const left = certificate.failure ? 0 : end - Date.now();
   const share = left / (end - start);
-  return { ...certificate, left, share, health: healthAt(share, certificate) };
-}
-
-function healthAt(share, { failure }) {
-  if (failure) return { tone: "bad", word: "Unreadable" };
-  if (share > 1) return { tone: "bad", word: "Not yet valid" };
-  if (share <= 0) return { tone: "bad", word: "Expired" };
-  if (share < SHARE_LEFT.overdue) return { tone: "bad", word: "Expires soon" };
-  if (share < SHARE_LEFT.due) return { tone: "wait", word: "Renewal due" };
-  return { tone: "good", word: "Valid" };
+  return { ...certificate, left, share, health: HEALTH[certificate.state ?? "unreadable"] };
 }
 
 function content(certificates) {
