@@ -76,6 +76,39 @@ import Testing
     }
   }
 
+  /// The checksum is recomputed, so that the changes reach the parsers of keys and records.
+  @Test(arguments: UInt64(0)..<20)
+  mutating func `survives random changes behind a valid checksum`(seed: UInt64) throws {
+    save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
+    let header = Bytes("keelson cache 1\n")
+    var reader = ByteReader(file.dropFirst(header.count))
+    let original = try reader.readPrefixed().array
+    var (random, accepted) = (PRNG(seed: seed), 0)
+    for _ in 0..<500 {
+      var body = original
+      for _ in 0...random.below(2) {
+        let offset = random.below(body.count)
+        switch random.below(8) {
+        case 0: body.insert(UInt8(random.below(256)), at: offset)
+        case 1: body.remove(at: offset)
+        case 2: body[offset] = 0xFF
+        case 3: body[offset] = body[random.below(body.count)]
+        default: body[offset] ^= 1 << UInt8(random.below(8))
+        }
+      }
+      var block = ByteBuffer()
+      block.write(prefixed: Bytes(body))
+      block.write(littleEndian: ~CRC32C.checksum(Bytes(body)))
+      let damaged = Bytes(joining: [header, block.take()])
+      guard var cached = CachedServices(decoding: damaged, boot: "second") else { continue }
+      accepted += 1
+      let pods = ["a": pod(2), "b": pod(1)]
+      #expect(cached.batch(for: pods).changes.count <= 2)
+      #expect(cached.batch(for: pods).changes.isEmpty)
+    }
+    #expect((1..<500).contains(accepted))
+  }
+
   @Test mutating func `keeps all endpoints when only the proxy restarts`() throws {
     save([slice(1, 1, 100)], pods: ["a": pod(1)])
     var cached = try #require(CachedServices(decoding: file, boot: "first"))
