@@ -2919,8 +2919,8 @@ free.
 To reuse a `Released` volume, remove its `claimRef` and create a PVC with `volumeName` set to the volume's name. To
 delete the volume and its data, change its reclaim policy to `Delete`.
 
-If a node is permanently lost, delete the Node, the PVC and the pod, so that the workload can start on another node. If
-the lost node ever reconnects, the volume's data on that node is deleted.
+If a node is permanently lost, remove it with `keelson hosts remove`, and delete the PVC and the pod, so that the workload
+can start on another node. If the lost node ever reconnects, the volume's data on that node is deleted.
 
 ## Static PersistentVolumes
 
@@ -6670,6 +6670,7 @@ An `info` finding does not affect the exit code. The IDs do not change between r
 | ID | Meaning |
 |---|---|
 | `HostUnreachable`, `HostStopped` | The host does not respond, or Keelson is not running on it |
+| `SupervisorHung` | The cluster supervisor was stopped by a signal, or has not responded for 80 seconds |
 | `HostAddressChanged` | The host no longer has the address that it joined with. Other hosts report `HostUnreachable`. |
 | `HostRemoved`, `HostNotRegistered` | The host is not in the cluster's host list |
 | `NoQuorum` | No store member can serve a linearizable read |
@@ -6687,6 +6688,7 @@ An `info` finding does not affect the exit code. The IDs do not change between r
 | `CertificateExpiring`, `CertificateInvalid` | Less than a sixth of a certificate's lifetime is left, or it is expired, damaged or missing |
 | `VersionSkew` | The hosts' versions are not supported together (`keelson help upgrades`) |
 | `BackupFailed`, `BackupTooOld` | The last scheduled backup failed, or none has succeeded for two intervals |
+| `BackupIncomplete` | The last scheduled backup with `--volumes` could not copy some volumes (`keelson help scheduled-backups`) |
 | `VersionsDiffer`, `HostJoining`, `NotChecked` | Info: an upgrade or a join is not finished, or a host could not be checked |
 
 ## JSON output
@@ -6978,7 +6980,7 @@ keelson status                # names the hosts and members that are down
 | Most members are stopped | Run `keelson up` on their hosts. The store recovers when a majority is running |
 | The members cannot reach each other | In a multi-host cluster, open TCP port 2380 between the store hosts |
 | Most store hosts are permanently lost | On a surviving store host, run `keelson down` and `keelson up --force-new-cluster` |
-| All members are lost | Restore a backup: `keelson help backups` |
+| All members are lost | Run `keelson restore FILE`; see `keelson help backups` |
 
 Use `keelson up --force-new-cluster` only as a last resort. It discards writes that were stored only on the members that
 you have permanently lost. Never start those members again. Afterward, remove the lost hosts with
@@ -6988,9 +6990,10 @@ you have permanently lost. Never start those members again. Afterward, remove th
 
 The store has reached its space quota (2 GiB by default) and raised the NOSPACE alarm. You cannot create or update
 objects. You can delete objects such as ConfigMaps. To delete a running pod, add `--force --grace-period=0`, because a
-graceful deletion first updates the Pod object. `keelson status` warns when the store reaches 80% of its quota.
+graceful deletion first updates the Pod object. For the same reason, you cannot delete a namespace or an object with
+finalizers. `keelson status` warns when the store reaches 80% of its quota.
 
-To free up space, delete objects or keys that you do not need, and then compact the history:
+To free up space, delete objects or keys that you do not need, and then compact the history on a store host:
 
 ```sh
 keelson status                # after the deletions: prints the compact command with the current revision
@@ -7677,6 +7680,8 @@ add-ons' settings, `cluster.json`, `registries.yaml` and `scheduler.yaml`. It do
 |---|---|---|
 | Data in PersistentVolumes, unless you use `--volumes` | `DIR/nodes/NODE/volumes`, and any `hostPath` directories | The PVCs are restored without their data |
 | Add-on data, such as metrics and registry images | `DIR/addons/NAME/data` | The add-ons start without it |
+| The settings of add-ons that run on other hosts | `DIR/addons/NAME` on those hosts | Enable these add-ons again |
+| Other hosts' own flags, files and store encryption keys | `DIR` on those hosts | Set them again when the hosts join |
 | Container images | `DIR/images` | Nodes pull the images again; you must import or build local images again |
 | Pod logs and `emptyDir` volumes | `DIR/nodes/NODE` | Pods start without them |
 
@@ -7687,6 +7692,10 @@ in `keelson help hosts`, which preserves the writes after the backup.
 
 `keelson restore` verifies the whole file, the disk space and the host before it changes anything. It then starts the
 cluster and prints the remaining steps. If it is interrupted, run it again; `keelson up` fails until you do.
+
+A backup from a host without a store member has no store encryption key, and does not show whether the store was
+encrypted. To restore it on a host without a member, first save a key as `DIR/pki/store-encryption.key`
+(`keelson help encryption`). It can be a new key. To restore without encryption, add `--allow-unencrypted`.
 
 ### On a new host
 
@@ -7780,8 +7789,8 @@ index (little-endian, 64 bits).
 ## Limits
 
 - A restore needs as much memory as a store member. For an encrypted store, it also keeps the snapshot in memory.
-- A backup has the add-on settings and the store encryption key of only the host that wrote it.
-- PersistentVolumes contain the path of the cluster directory. To use copied volumes, restore to the same path.
+- PersistentVolumes contain the path of the cluster directory. To use volumes that you copied without `--volumes`,
+  restore to the same path.
 
 """#),
   ManualPage(topic: "scheduled-backups", aliases: [], chapter: "Operations", title: "Schedule backups, use S3 and back up volumes", text: #"""
@@ -7833,8 +7842,12 @@ A failed backup is retried after one minute. The delay doubles up to one hour. I
 uploads the same file again. `keelson backups list` and `logs/supervise.log` show the error.
 
 Older backups are deleted only after a new one has been verified in the same destination. Keelson deletes only files
-named `scheduled-HOST-ID-TIME` with this host's name and ID, so you can rename a backup to keep it. A backup fails
-instead of leaving less than 1 GiB free, or 10% on a disk smaller than 10 GiB.
+named `scheduled-HOST-ID-TIME` or `pre-upgrade-HOST-ID-TIME` with this cluster's ID, so you can rename a backup to keep
+it. A backup fails instead of leaving less than 1 GiB free, or 10% on a disk smaller than 10 GiB.
+
+Each host deletes its own backups. It deletes a backup of a host that is no longer in the cluster only if that backup
+is older than 30 days, and if its own newer backups in the same destination satisfy the retention. A restored cluster
+has the same ID and settings, so run `keelson backups config --s3 ""` after a trial restore.
 
 `keelson reset` and `apt-get purge` keep `DIR/backups`. `keelson down --purge` and `keelson reset --purge` delete it,
 and ask first if you run them in a terminal. They keep it if `DIR` was not empty when the cluster was created.
@@ -7890,16 +7903,24 @@ are preserved. The backup fails if a node with volumes is unreachable or runs a 
 is a plain directory on a file system with reflinks. After 10 minutes, the backup fails. Probes do not count during
 the freeze. The pods are thawed even if the backup command or the node agent is killed.
 
+**Only volumes that Keelson provisioned are copied.** `keelson backup`, `keelson backups` and `keelson restore` name the
+PVCs of all other PersistentVolumes, and `keelson status` reports `BackupIncomplete` for a scheduled backup. Back up
+their data separately. Then mark each such volume, so that later backups do not report it:
+
+```sh
+kubectl annotate pv NAME keelson.dev/external-backup=true
+```
+
 A restore decides for each volume:
 
 | State of the volume | Result |
 |---|---|
 | Its node is running on another host | Unchanged, because that node has newer data |
 | Its data exists on this host | The data is kept. To replace it, run `keelson down`, move `DIR/nodes/NODE/volumes/NAME` away, run `keelson up`, and restore with `--volumes-only`. |
-| Otherwise | Restored on this host, with its size limit. The PersistentVolume's node affinity changes to this host. |
+| Otherwise | Restored on this host, with its size limit. The PersistentVolume gets the new node affinity and path. |
 
-Pods that use a moved volume on its old node are deleted, so that their controllers replace them. Recreate pods without
-a controller yourself. **Use `--volumes` only after all surviving nodes are running.** If a node returns later, its
+Pods that use a volume on its old node or at its old path are deleted, so that their controllers replace them. Recreate
+pods without a controller yourself. **Use `--volumes` only after all surviving nodes are running.** If a node returns later, its
 newer data stays on its disk, but the PVC uses the restored copy.
 
 In the archive, `volumes/index.json` lists the volumes, and each `volumes/NUMBER.tar` is a tar file with a `NAME/data`
@@ -7907,7 +7928,7 @@ directory for each volume.
 
 ## Limits
 
-- Only volumes that Keelson provisioned are copied. For each other bound PersistentVolume, the backup prints a warning.
+- A pod's `hostPath` and `emptyDir` volumes are neither copied nor reported.
 - Volumes that share no pod are copied one after another, and after the store.
 - A node needs free space for a copy of the volumes that it copies together. A restore needs space for the restored
   volumes twice, and puts all of them on one host.
@@ -7915,7 +7936,6 @@ directory for each volume.
 - Keelson does not read AWS profiles or instance metadata.
 - A host takes scheduled backups only after it has been upgraded to a version that has them. `keelson store up` takes
   none. Upgrading with `keelson down` and `keelson up`, or with `keelson up --restart`, takes no backup first.
-- Retention does not delete the backups of a host that was removed or replaced.
 
 """#),
   ManualPage(topic: "nodes", aliases: ["budgets"], chapter: "Operations", title: "Node maintenance, eviction and failure", text: #"""
@@ -8309,7 +8329,8 @@ use another file, set `--scheduler-config`.
   manager's name.
 - `keelson why` detects an incorrect clock only if an object's timestamp is more than one minute ahead of the clock on
   the host where you run the command.
-- `keelson why` needs permission to read all pods and nodes directly from the store.
+- `keelson why` and `keelson get` read directly from the store, and do not use a kubeconfig. Run them on a control plane
+  host. On a worker node or another machine, use `kubectl describe` and `kubectl get`.
 
 """#),
   ManualPage(topic: "gone", aliases: [], chapter: "Operations", title: "View logs and exit codes of deleted pods", text: #"""
@@ -9718,6 +9739,9 @@ also has the label `cause`.
 | `ClusterProblem` | Every other finding that requires action and has no `cause`, after 2 minutes |
 | `TargetDown`, `APIServerErrors`, `MonitorCannotWrite` | Failed scrapes, failed API requests, and samples that cannot be stored |
 | `PodCrashLooping`, `PodPending`, `VolumeAlmostFull` | Problems of your workloads |
+
+`StoreHasNoLeader` and `StoreAlmostFull` fire once for each affected store member, with its address in the label
+`instance`. If no member's own metrics show the problem, the alert has the labels of the finding instead.
 
 If an earlier release enabled the add-on, run `keelson addon enable monitoring` to update these alerts.
 
@@ -11584,7 +11608,8 @@ Time in which the host was suspended or the cluster supervisor was stopped does 
 
 - The liveness probe does not detect a blocked thread other than the main event loop. Components that run as static pods
   are not probed.
-- Nothing probes the cluster supervisor itself. systemd restarts it only if it exits.
+- A hung cluster supervisor is not restarted automatically, because systemd restarts it only if it exits. It writes
+  `run/supervise.heartbeat` every 10 seconds, from which `keelson status` detects the hang.
 - If a container exits while no pod supervisor is running, the container's buffered output is lost.
 - If a pod supervisor is killed, the node agent takes over recording the containers' exit codes. If the agent then
   restarts, an exit code can be lost, and the container is reported as `ContainerStatusUnknown`. On Linux 6.15 or later,
