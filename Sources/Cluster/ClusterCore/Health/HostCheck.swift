@@ -14,7 +14,9 @@ struct HostCheck {
       found.append(
         finding(
           .hostJoining, severity: .info, "\(host.name) has not finished joining the cluster",
-          fix: "if 'keelson join' was interrupted, run 'keelson up' on \(host.name)"))
+          fix: "if 'keelson join' was interrupted, run 'keelson up' on \(host.name)\n"
+            + "after a restore, run 'keelson up --server ADDRESS' there, with the address of the "
+            + "restored host"))
     }
     guard let report = host.report else { return [withoutReport] + found }
     found += membership(report) + clock + report.disks.compactMap(finding(of:))
@@ -61,7 +63,10 @@ struct HostCheck {
     case .report, .unsupported: return notChecked("it runs an older release", fix: "")
     case .refused
     where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
-      return finding(.hostStopped, "Keelson is not running on \(title)" + tolerance, fix: start)
+      return finding(
+        .hostStopped, "Keelson is not running on \(title)" + tolerance,
+        fix: "if the host was reinstalled, join it with a token from 'keelson token create "
+          + "--replace \(host.name)'\notherwise, \(start)")
     case .refused:
       // Older releases listen on this port only on control plane hosts.
       let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
