@@ -23,15 +23,15 @@ extension AddOnHost {
     return leaves
   }
 
-  private func leaf(_ name: String, at door: TrustDomain) -> Leaf {
-    Leaf(name: "addons/\(addOn.name)/\(name)", door: door, user: AddOn.user(of: addOn.name))
+  private func leaf(_ name: String, at domain: TrustDomain) -> Leaf {
+    Leaf(name: "addons/\(addOn.name)/\(name)", domain: domain, user: AddOn.user(of: addOn.name))
   }
 
   /// Brings the kubeconfig and the copies of the CAs up to date. They are copies so that a pod can
   /// mount them without seeing the rest of `pki`.
   func updateTrust(of bundle: AddOnBundle) throws {
-    func copy(_ door: TrustDomain, to target: String) throws {
-      try Files.update(target, to: try Files.read(plan.trusted(door, in: folder)), mode: 0o644)
+    func copy(_ domain: TrustDomain, to target: String) throws {
+      try Files.update(target, to: try Files.read(plan.trusted(domain, in: folder)), mode: 0o644)
     }
     try copy(.api, to: certificateFolder + "/ca.crt")
     try copy(.api, to: path + "/ca.crt")

@@ -124,6 +124,6 @@ extension ClusterPlan {
   /// The files without which a restored cluster would not have its CAs.
   var filesRequiredInBackup: [String] {
     guard membership == nil else { return ["pki/cluster.key", "pki/authorities.json"] }
-    return doors.flatMap { ["pki/\($0.authority).crt", "pki/\($0.authority).key"] }
+    return domains.flatMap { ["pki/\($0.authority).crt", "pki/\($0.authority).key"] }
   }
 }

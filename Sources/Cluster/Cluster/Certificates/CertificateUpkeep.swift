@@ -12,11 +12,12 @@ import Linux
 struct CertificateUpkeep {
   let plan: ClusterPlan
   let folder: ClusterDirectory
-  /// These doors take the next step of a rollover now, whether it is due or not.
+  /// These trust domains take the next step of a rollover now, whether it is due or not.
   var rotated: Set<TrustDomain> = []
   /// All leaves are replaced, whether they are due or not.
   var renewsAll = false
-  /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
+  /// A trust domain without an authority gets one. That shuts everybody out, so only `up` may do
+  /// it.
   var foundsAuthorities = false
   var scope = Scope.everything
   /// The hosts that a rotation waits for, unless `isForced` is set.
@@ -31,7 +32,7 @@ struct CertificateUpkeep {
 
   struct Outcome {
     var founded: [TrustDomain] = []
-    var steps: [(door: TrustDomain, step: Succession.Step)] = []
+    var steps: [(domain: TrustDomain, step: Succession.Step)] = []
     /// The number of certificates that were made, authorities among them.
     var made = 0
     /// Nothing is to be done before this time.
@@ -41,8 +42,8 @@ struct CertificateUpkeep {
   private var files: PKIDirectory { PKIDirectory(cluster: folder) }
   private var terms: CertificateTerms { plan.certificateTerms }
 
-  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One door's
-  /// trouble does not hold up the others, and is thrown at the end.
+  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One trust
+  /// domain's trouble does not hold up the others, and is thrown at the end.
   func run() throws -> Outcome {
     let lock = try Files.open(folder.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
@@ -50,13 +51,13 @@ struct CertificateUpkeep {
     var outcome = Outcome()
     var failures: [CommandError] = []
     let leaves = scope == .authorities ? [] : Leaf.all(of: plan, in: folder)
-    for door in plan.doors {
+    for domain in plan.domains {
       do {
-        let signer = try settle(door, at: now, &outcome)
-        for leaf in leaves where leaf.door == door {
+        let signer = try settle(domain, at: now, &outcome)
+        for leaf in leaves where leaf.domain == domain {
           try settle(leaf, by: signer, at: now, &outcome)
         }
-        if door == plan.door(for: .api), scope != .authorities, !plan.isStoreOnly {
+        if domain == plan.domain(for: .api), scope != .authorities, !plan.isStoreOnly {
           try updateKubeconfig()
         }
       } catch let failure as CommandError {
@@ -75,10 +76,10 @@ struct CertificateUpkeep {
 
   /// Returns the authority that signs from now on.
   private func settle(
-    _ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome
+    _ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome
   ) throws -> CertificateAuthority {
     var authorities =
-      try TrustDomainAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
+      try TrustDomainAuthorities(reading: domain, from: files) ?? found(domain, at: now, &outcome)
     if !replacesInvalid { try checkClock(now, against: authorities) }
     guard scope != .leaves else { return authorities.signer }
     try authorities.mendOrder()
@@ -87,36 +88,36 @@ struct CertificateUpkeep {
     let steps =
       replacesInvalid
       ? rotation.replacementSteps(from: authorities.succession)
-      : try rotation.steps(from: authorities.succession, isRequested: rotated.contains(door))
+      : try rotation.steps(from: authorities.succession, isRequested: rotated.contains(domain))
     for step in steps {
       try authorities.take(step, terms: terms, now: now)
-      outcome.steps.append((door, step))
+      outcome.steps.append((domain, step))
       if step == .introduce { outcome.made += 1 }
     }
     outcome.nextDue = min(outcome.nextDue, rotation.nextTime(from: authorities.succession))
     return authorities.signer
   }
 
-  private func found(_ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
+  private func found(_ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
     -> TrustDomainAuthorities
   {
     guard foundsAuthorities else {
       throw CommandError(
-        "the CA certificate \(folder.certificate(door.authority)) and its key are missing",
+        "the CA certificate \(folder.certificate(domain.authority)) and its key are missing",
         advice: plan.membership == nil
           ? "restore them from a backup, or run 'keelson up' to create a new CA"
           : "copy pki/authorities.json from another host or from a backup")
     }
-    outcome.founded.append(door)
+    outcome.founded.append(domain)
     outcome.made += 1
-    return try TrustDomainAuthorities(founding: door, in: files, terms: terms, now: now)
+    return try TrustDomainAuthorities(founding: domain, in: files, terms: terms, now: now)
   }
 
   /// Prevents a host with a wrong clock from replacing valid certificates with expired ones.
   private func checkClock(_ now: WallTime, against authorities: TrustDomainAuthorities) throws {
     let start = authorities.signer.certificate.notBefore
     guard now < start else { return }
-    let path = folder.certificate(authorities.door.authority)
+    let path = folder.certificate(authorities.domain.authority)
     throw CommandError(
       "the CA certificate \(path) is not valid before \(start.rfc3339), "
         + "but this host's clock shows \(now.rfc3339)",

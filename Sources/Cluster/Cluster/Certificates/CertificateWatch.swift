@@ -56,7 +56,7 @@ final class CertificateWatch {
         return now..<later(by: Self.restMax)
       }
       let outcome = try CertificateUpkeep(plan: plan, folder: folder).run()
-      for (door, step) in outcome.steps { logger.info(step.result, ["ca": door.authority]) }
+      for (domain, step) in outcome.steps { logger.info(step.result, ["ca": domain.authority]) }
       if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }
       return now..<max(later(by: .seconds(1)), min(outcome.nextDue, later(by: Self.restMax)))
     } catch {

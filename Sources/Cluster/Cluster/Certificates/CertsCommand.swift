@@ -54,12 +54,12 @@ extension Command {
     },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, folder, loop in
-        let named = try values.operands.map { try door(ofAuthority: $0, in: plan) }
+        let named = try values.operands.map { try domain(ofAuthority: $0, in: plan) }
         try checkOwner(of: folder)
         let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
-          .rotate(Set(named.isEmpty ? plan.doors : named), isForced: values.boolean("force"))
+          .rotate(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
         tell(outcome)
-        let steps = outcome.steps.filter { $0.door == plan.door(for: .api) }.map(\.step)
+        let steps = outcome.steps.filter { $0.domain == plan.domain(for: .api) }.map(\.step)
         if steps.contains(.introduce) {
           say("Update every copy of the kubeconfig, then run this command again.")
         } else if steps.contains(.promote) {
@@ -78,7 +78,7 @@ extension Command {
         try checkOwner(of: folder)
         let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
           .replaceInvalidAuthorities()
-        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.door.authority)
+        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.authority)
         guard !replaced.isEmpty else {
           say("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
           return 0
@@ -104,16 +104,16 @@ extension Command {
   }
 
   private static func tell(_ outcome: CertificateUpkeep.Outcome) {
-    for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
+    for (domain, step) in outcome.steps { say("\(domain.authority): \(step.result)") }
   }
 
-  private static func door(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag)
+  private static func domain(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag)
     -> TrustDomain
   {
-    guard let door = TrustDomain(rawValue: name), plan.doors.contains(door) else {
-      let names = plan.doors.map(\.authority).joined(separator: ", ")
+    guard let domain = TrustDomain(rawValue: name), plan.domains.contains(domain) else {
+      let names = plan.domains.map(\.authority).joined(separator: ", ")
       throw BadFlag("unknown CA \"\(name)\": expected \(names)")
     }
-    return door
+    return domain
   }
 }

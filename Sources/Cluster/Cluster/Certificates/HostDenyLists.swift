@@ -21,10 +21,10 @@ struct HostDenyLists {
         let backdating = CertificateProfile.backdating.milliseconds
         let limit = WallTime(milliseconds: revocation.time.milliseconds - backdating)
         for leaf in revokedLeaves(revocation) {
-          lists[leaf.door, default: empty].commonNames[leaf.user] = limit
+          lists[leaf.domain, default: empty].commonNames[leaf.user] = limit
         }
       }
-      for domain in plan.doors {
+      for domain in plan.domains {
         let path = DenyList.path(forTrustedFile: plan.trusted(domain, in: folder))
         try Files.update(path, to: (lists[domain] ?? empty).encoded, mode: 0o644)
       }

@@ -59,7 +59,7 @@ struct HostUpkeep {
       if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
       if !requiresAllNames { leaf.hostNames.removeAll { $0.hasSuffix(bytes: DenyList.domain) } }
       guard let known = try files.leaf(leaf.name),
-        let signer = try files.certificates(leaf.door.authority).first,
+        let signer = try files.certificates(leaf.domain.authority).first,
         leaf.isMet(by: known, signer: signer, at: now, validity: validity)
       else { return nil }
       due = min(due, known.lifetime.renewal)
@@ -72,7 +72,9 @@ struct HostUpkeep {
     var rotation = RotationPlan(now: Machine.wallTime(), terms: plan.certificateTerms)
     rotation.hosts = hosts
     let times = try folder.withFilesLocked {
-      try plan.doors.compactMap { try TrustDomainAuthorities(reading: $0, from: files)?.succession }
+      try plan.domains.compactMap {
+        try TrustDomainAuthorities(reading: $0, from: files)?.succession
+      }
     }.map(rotation.nextTime)
     return times.min() ?? WallTime(milliseconds: .max)
   }
@@ -81,16 +83,16 @@ struct HostUpkeep {
   func hasApplied(_ authorities: SharedAuthorities) throws -> Bool {
     guard try SharedAuthorities.kept(in: folder) == authorities else { return false }
     return try Leaf.all(of: plan, in: folder).allSatisfy { leaf in
-      guard let signer = try files.certificates(leaf.door.authority).first else { return false }
+      guard let signer = try files.certificates(leaf.domain.authority).first else { return false }
       return try files.certificates(leaf.name).first?.isSigned(by: signer) == true
     }
   }
 
-  /// Takes the steps of CA rotations that are due, and the next step for each of `doors`. A
+  /// Takes the steps of CA rotations that are due, and the next step for each of `domains`. A
   /// multi-host cluster takes them in the store, where every host agent sees them.
-  func rotate(_ doors: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
+  func rotate(_ domains: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
     guard plan.membership != nil else {
-      return try CertificateUpkeep(plan: plan, folder: folder, rotated: doors).run()
+      return try CertificateUpkeep(plan: plan, folder: folder, rotated: domains).run()
     }
     try plan.requireControlPlane()
     // A host with a wrong clock cannot connect to another host's member, and so changes no CA.
@@ -102,7 +104,7 @@ struct HostUpkeep {
     return try await store.closing {
       while true {
         do {
-          return try await rotate(doors, isForced: isForced, in: store)
+          return try await rotate(domains, isForced: isForced, in: store)
         } catch let pending as LifecycleError {
           guard Machine.now() < deadline else { throw CommandError(pending) }
           try await loop.sleep(for: .milliseconds(200))
@@ -111,7 +113,7 @@ struct HostUpkeep {
     }
   }
 
-  private func rotate(_ doors: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
+  private func rotate(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
     -> Outcome
   {
     let (present, revision) = try await store.authorities()
@@ -119,7 +121,7 @@ struct HostUpkeep {
     try present.keep(in: folder)
     _ = try await run()
     var upkeep = try draftUpkeep()
-    upkeep.rotated = doors
+    upkeep.rotated = domains
     upkeep.hosts = try await store.records().rotationHosts(of: plan, in: folder)
     upkeep.isForced = isForced
     let (outcome, next) = try run(upkeep, on: present)

@@ -79,7 +79,7 @@ private struct ReconcilerCertificate {
   }
 
   func issue(loop: EventLoop) async throws {
-    let domain = plan.door(for: .storeClients)
+    let domain = plan.domain(for: .storeClients)
     // The lock also keeps two runs of this command from losing each other's role.
     let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
@@ -91,7 +91,7 @@ private struct ReconcilerCertificate {
         "cannot issue the certificate: this host does not have the CA's private key",
         advice: "run this command on a control plane host")
     }
-    let leaf = Leaf(name: role, door: domain, user: role, groups: [role])
+    let leaf = Leaf(name: role, domain: domain, user: role, groups: [role])
     let pair = try authorities.signer.issue(
       leaf.profile(at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity))
     let client = try StoreAccess(plan: plan, folder: cluster, loop: loop).client()

@@ -5,11 +5,11 @@ import Crypto
 import Daemons
 import NodeAgentCore
 
-/// A certificate that a cluster needs for one side of one door.
+/// A certificate that a cluster needs for one side of one trust domain.
 struct Leaf {
   /// The name of its files in `pki`, such as `clients/root`.
   let name: String
-  var door: TrustDomain
+  var domain: TrustDomain
   let user: String
   var groups: [String] = []
   var usage = CertificateProfile.Usage.client
@@ -63,7 +63,7 @@ struct Leaf {
       }
     }
     if withAddOns { leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) } }
-    for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
+    for index in leaves.indices { leaves[index].domain = plan.domain(for: leaves[index].domain) }
     return leaves
   }
 
@@ -89,8 +89,8 @@ struct Leaf {
   /// Returns the certificate that a node's agent, proxy and name server show to the store.
   static func storeClient(ofNode node: String, in plan: ClusterPlan) -> Leaf {
     plan.hasNodePorts
-      ? Leaf(name: "nodes/\(node)", door: .storeNodes, user: node, groups: ["node"])
-      : Leaf(name: "clients/\(node)", door: .storeClients, user: node, groups: ["node"])
+      ? Leaf(name: "nodes/\(node)", domain: .storeNodes, user: node, groups: ["node"])
+      : Leaf(name: "clients/\(node)", domain: .storeClients, user: node, groups: ["node"])
   }
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if
@@ -104,34 +104,36 @@ struct Leaf {
   }
 
   private static func storeClient(_ name: String, role: ClusterComponent.Role) -> Leaf {
-    Leaf(name: "clients/\(name)", door: .storeClients, user: name, groups: [role.rawValue])
+    Leaf(name: "clients/\(name)", domain: .storeClients, user: name, groups: [role.rawValue])
   }
 
-  static let root = Leaf(name: "clients/root", door: .storeClients, user: "root", groups: ["root"])
+  static let root = Leaf(
+    name: "clients/root", domain: .storeClients, user: "root", groups: ["root"])
 
   private static let ofControlPlane = [
     Leaf(
-      name: "api/kubernetes-admin", door: .api, user: "kubernetes-admin", groups: ["system:masters"]
+      name: "api/kubernetes-admin", domain: .api, user: "kubernetes-admin",
+      groups: ["system:masters"]
     ),
-    Leaf(name: "api/controller-manager", door: .api, user: "system:kube-controller-manager"),
-    Leaf(name: "api/scheduler", door: .api, user: "system:kube-scheduler"),
-    Leaf(name: "agents/kube-apiserver", door: .agents, user: AgentFlags.apiServerName),
-    Leaf(name: frontProxyFile, door: .agents, user: frontProxyName),
+    Leaf(name: "api/controller-manager", domain: .api, user: "system:kube-controller-manager"),
+    Leaf(name: "api/scheduler", domain: .api, user: "system:kube-scheduler"),
+    Leaf(name: "agents/kube-apiserver", domain: .agents, user: AgentFlags.apiServerName),
+    Leaf(name: frontProxyFile, domain: .agents, user: frontProxyName),
   ]
 
   private static var hollowNodes: Leaf {
     Leaf(
-      name: hollowFile, door: .agents, user: "hollow", usage: .server,
+      name: hollowFile, domain: .agents, user: "hollow", usage: .server,
       hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
   }
 
   private static func leaves(
     of member: ClusterPlan.Member, in plan: ClusterPlan, at outer: [String]
   ) -> [Leaf] {
-    func leaf(_ suffix: String, _ door: TrustDomain, _ usage: CertificateProfile.Usage) -> Leaf {
-      let isPeer = door == .storePeers
+    func leaf(_ suffix: String, _ domain: TrustDomain, _ usage: CertificateProfile.Usage) -> Leaf {
+      let isPeer = domain == .storePeers
       return Leaf(
-        name: "members/\(member.name)-\(suffix)", door: door,
+        name: "members/\(member.name)-\(suffix)", domain: domain,
         user: isPeer && plan.hasOneAuthority ? peerName : member.name, groups: ["member"],
         usage: usage, hostNames: ["localhost"],
         addresses: ["127.0.0.1", "::1"] + (isPeer && plan.membership == nil ? [] : outer))
@@ -147,10 +149,10 @@ struct Leaf {
       plan.membership.map { $0.apiNames + [$0.apiAddress?.description].compactMap(\.self) } ?? []
     return [
       Leaf(
-        name: "clients/\(server.name)", door: .storeClients, user: server.name,
+        name: "clients/\(server.name)", domain: .storeClients, user: server.name,
         groups: ["apiserver"]),
       Leaf(
-        name: "api/\(server.name)", door: .api, user: server.name, usage: .server,
+        name: "api/\(server.name)", domain: .api, user: server.name, usage: .server,
         hostNames: ["localhost"] + serviceNames + further.filter { IPv4Address($0) == nil },
         addresses: ["127.0.0.1", "::1", serviceAddress] + outer
           + further.filter { IPv4Address($0) != nil }),
@@ -160,9 +162,9 @@ struct Leaf {
   private static func leaves(of membership: Membership) -> [Leaf] {
     let host = membership.host
     let client = Leaf(
-      name: hostFile, door: .storeNodes, user: host.name, groups: [group(ofUID: host.uid)])
+      name: hostFile, domain: .storeNodes, user: host.name, groups: [group(ofUID: host.uid)])
     let registrar = Leaf(
-      name: registrarFile, door: .storeNodes, user: host.name, usage: .server,
+      name: registrarFile, domain: .storeNodes, user: host.name, usage: .server,
       addresses: ["\(host.address)"])
     return host.roles.contains(.controlPlane) ? [client, registrar] : [client]
   }
@@ -179,10 +181,11 @@ struct Leaf {
         && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
     return [
       storeClient(ofNode: node, in: plan),
-      Leaf(name: "api/\(node)", door: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
+      Leaf(
+        name: "api/\(node)", domain: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
       // API servers verify the node's name, and other clients its address.
       Leaf(
-        name: "agents/\(node)", door: .agents, user: node, usage: .server, hostNames: [node],
+        name: "agents/\(node)", domain: .agents, user: node, usage: .server, hostNames: [node],
         addresses: isReserved ? [] : ["\(address)"]),
     ]
   }

@@ -12,7 +12,7 @@ import Linux
 struct SharedAuthorities: Hashable, Sendable {
   /// It grows with each change, so that no host goes back to an older copy.
   var generation: Int64
-  /// By door, the trusted certificates in PEM, the signer first.
+  /// By trust domain, the trusted certificates in PEM, the signer first.
   private let trusted: [String: String]
   private let sealedKeys: Bytes
 
@@ -25,8 +25,8 @@ struct SharedAuthorities: Hashable, Sendable {
     self.generation = generation
     var trusted: [String: String] = [:]
     var keys = JSONObject()
-    for door in plan.doors {
-      trusted[door.authority] = try Files.read(folder.certificate(door.authority)).text
+    for domain in plan.domains {
+      trusted[domain.authority] = try Files.read(folder.certificate(domain.authority)).text
     }
     for name in Self.keyNames where Files.exists(folder.key(name)) {
       keys[name] = .string(try Files.read(folder.key(name)).text)
@@ -82,19 +82,19 @@ struct SharedAuthorities: Hashable, Sendable {
         }
       }
     }
-    for door in TrustDomain.allCases {
-      guard let pem = trusted[door.authority] else { continue }
-      try Files.update(folder.certificate(door.authority), to: Bytes(pem), mode: 0o644)
+    for domain in TrustDomain.allCases {
+      guard let pem = trusted[domain.authority] else { continue }
+      try Files.update(folder.certificate(domain.authority), to: Bytes(pem), mode: 0o644)
     }
   }
 
   /// Returns the authorities that sign now.
   func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
     let keys = try keys(openedBy: key)
-    return try TrustDomain.allCases.reduce(into: [:]) { signers, door in
-      guard let certificates = trusted[door.authority], let pem = keys[door.authority]?.string
+    return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
+      guard let certificates = trusted[domain.authority], let pem = keys[domain.authority]?.string
       else { return }
-      signers[door] = CertificateAuthority(
+      signers[domain] = CertificateAuthority(
         certificate: try Certificate(pem: Bytes(certificates)), key: try PrivateKey(pem: Bytes(pem))
       )
     }

@@ -1,6 +1,6 @@
 public import CommandKit
 
-/// A kind of port, with an authority of its own. A certificate opens its own door and no other.
+/// A kind of port with a CA of its own. A certificate is accepted only in its own trust domain.
 public enum TrustDomain: String, CaseIterable, Sendable {
   case storePeers = "peer-ca"
   case storeClients = "client-ca"
@@ -27,14 +27,14 @@ public enum TrustDomain: String, CaseIterable, Sendable {
 }
 
 extension ClusterPlan {
-  /// The doors that have an authority in this cluster.
-  var doors: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasOneAuthority } }
+  /// The trust domains that have an authority in this cluster.
+  var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasOneAuthority } }
 
-  /// Returns the door whose authority serves this one.
-  func door(for kind: TrustDomain) -> TrustDomain { hasOneAuthority ? .common : kind }
+  /// Returns the trust domain whose authority serves this one.
+  func domain(for kind: TrustDomain) -> TrustDomain { hasOneAuthority ? .common : kind }
 
-  /// Returns the file of the authorities that are trusted at a door.
+  /// Returns the file of the authorities that are trusted at a trust domain.
   public func trusted(_ kind: TrustDomain, in folder: ClusterDirectory) -> String {
-    folder.certificate(door(for: kind).authority)
+    folder.certificate(domain(for: kind).authority)
   }
 }

@@ -4,7 +4,7 @@ import CommandKit
 import Crypto
 import Linux
 
-/// The authorities of one door, as its files hold them.
+/// The authorities of one trust domain, as its files hold them.
 ///
 ///     X-ca.crt        all that are trusted, the signer first
 ///     X-ca.key        the signer's key
@@ -13,22 +13,22 @@ import Linux
 /// The keys say which certificate is which. So each step takes effect by one rename, and a crash
 /// within a step leaves files that mean either the state before it or the one after it.
 struct TrustDomainAuthorities {
-  let door: TrustDomain
+  let domain: TrustDomain
   private(set) var signer: CertificateAuthority
   private(set) var successor: CertificateAuthority?
   private(set) var predecessors: [Certificate] = []
   private let files: PKIDirectory
 
-  /// Reads the door's files, and returns nil where it has none yet. Half of an authority is an
-  /// error: the other half may only be mislaid.
-  init?(reading door: TrustDomain, from files: PKIDirectory) throws {
-    let paths = [files.cluster.certificate(door.authority), files.cluster.key(door.authority)]
+  /// Reads the trust domain's files, and returns nil where it has none yet. Half of an authority is
+  /// an error: the other half may only be mislaid.
+  init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
+    let paths = [files.cluster.certificate(domain.authority), files.cluster.key(domain.authority)]
     let advice =
-      "restore \(door.authority).crt and \(door.authority).key from a backup, "
+      "restore \(domain.authority).crt and \(domain.authority).key from a backup, "
       + "or delete both files and run 'keelson up' to create a new CA"
     guard paths.contains(where: Files.exists) else { return nil }
-    var trusted = try files.certificates(door.authority, ifDamaged: advice)
-    guard !trusted.isEmpty, let key = try files.key(door.authority, ifDamaged: advice) else {
+    var trusted = try files.certificates(domain.authority, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.key(domain.authority, ifDamaged: advice) else {
       throw CommandError("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
     }
     func take(_ key: PrivateKey) -> CertificateAuthority? {
@@ -41,19 +41,19 @@ struct TrustDomainAuthorities {
         "the CA private key \(paths[1]) does not match any certificate in \(paths[0])",
         advice: advice)
     }
-    (self.door, self.files, self.signer) = (door, files, signer)
-    successor = try files.key(door.authority + Self.successorSuffix).flatMap(take)
+    (self.domain, self.files, self.signer) = (domain, files, signer)
+    successor = try files.key(domain.authority + Self.successorSuffix).flatMap(take)
     predecessors = trusted
   }
 
-  /// Makes a door's first authority.
-  init(founding door: TrustDomain, in files: PKIDirectory, terms: CertificateTerms, now: WallTime)
+  /// Makes a trust domain's first authority.
+  init(founding domain: TrustDomain, in files: PKIDirectory, terms: CertificateTerms, now: WallTime)
     throws
   {
-    (self.door, self.files) = (door, files)
-    signer = try Self.authority(named: "keelson \(door.title)", terms, now)
+    (self.domain, self.files) = (domain, files)
+    signer = try Self.authority(named: "keelson \(domain.title)", terms, now)
     try files.write(
-      CertifiedKey(certificate: signer.certificate, key: signer.key), as: door.authority)
+      CertifiedKey(certificate: signer.certificate, key: signer.key), as: domain.authority)
   }
 
   static let successorSuffix = "-next"
@@ -65,17 +65,17 @@ struct TrustDomainAuthorities {
   }
 
   mutating func take(_ step: Succession.Step, terms: CertificateTerms, now: WallTime) throws {
-    let next = door.authority + Self.successorSuffix
+    let next = domain.authority + Self.successorSuffix
     switch step {
     case .introduce:
       // Some clients take the first authority of a name, so each gets a name of its own.
-      let name = "keelson \(door.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
+      let name = "keelson \(domain.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
       let made = try Self.authority(named: name, terms, now)
       try files.write(made.key, as: next)
       successor = made
     case .promote:
       guard let promoted = successor else { preconditionFailure("only a successor is promoted") }
-      try files.move(files.cluster.key(next), to: files.cluster.key(door.authority))
+      try files.move(files.cluster.key(next), to: files.cluster.key(domain.authority))
       predecessors.insert(signer.certificate, at: 0)
       (signer, successor) = (promoted, nil)
     case .retire(let index): predecessors.remove(at: index)
@@ -90,7 +90,7 @@ struct TrustDomainAuthorities {
   /// Puts the signer first, where a promotion was cut short. The controller manager signs as the
   /// first certificate.
   func mendOrder() throws {
-    guard try files.certificates(door.authority).first?.belongs(to: signer.key) != true else {
+    guard try files.certificates(domain.authority).first?.belongs(to: signer.key) != true else {
       return
     }
     try writeTrusted()
@@ -98,7 +98,7 @@ struct TrustDomainAuthorities {
 
   private func writeTrusted() throws {
     let withKeys = [signer, successor].compactMap { $0?.certificate }
-    try files.write(withKeys + predecessors, as: door.authority)
+    try files.write(withKeys + predecessors, as: domain.authority)
   }
 
   private static func authority(

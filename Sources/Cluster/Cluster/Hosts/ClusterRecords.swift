@@ -26,7 +26,7 @@ struct ClusterRecords: Sendable {
   private(set) var authorities: SharedAuthorities?
   private(set) var revision: Int64 = 0
 
-  var roster: HostList { hosts.list }
+  var hostList: HostList { hosts.list }
   var reports: [String: HostAgentReport] { hosts.reports }
 
   init() {}
@@ -38,7 +38,7 @@ struct ClusterRecords: Sendable {
 
   /// Applies one batch of watch events.
   mutating func apply(_ events: [EtcdAPI.Event]) {
-    let before = roster
+    let before = hostList
     for event in events {
       guard let entry = event.kv else { continue }
       update(entry.key, to: event.type == .put ? entry.value : nil)

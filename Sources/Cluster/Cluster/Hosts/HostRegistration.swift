@@ -21,7 +21,7 @@ struct HostRegistration {
   func observe(_ records: ClusterRecords) throws -> RegistrationPlan {
     let membership = try plan.requireMembership()
     return RegistrationPlan(
-      host: membership.host, servers: membership.servers, list: records.roster,
+      host: membership.host, servers: membership.servers, list: records.hostList,
       history: try HostHistory(in: folder, adding: records))
   }
 
@@ -85,7 +85,7 @@ extension HostStore {
   /// removed or conflicts with another.
   func registerAgain(_ host: Host, historyIn folder: ClusterDirectory) async throws {
     _ = try await update { records in
-      try HostHistory(in: folder, adding: records).record(registering: host, in: records.roster)
+      try HostHistory(in: folder, adding: records).record(registering: host, in: records.hostList)
     }
   }
 }
@@ -93,7 +93,7 @@ extension HostStore {
 extension ClusterRecords {
   /// Returns the cluster's hosts, including those that have yet to register again after a restore.
   func allHosts(historyIn folder: ClusterDirectory) throws -> HostList {
-    try HostHistory(in: folder, adding: self).includingMissing(roster)
+    try HostHistory(in: folder, adding: self).includingMissing(hostList)
   }
 }
 

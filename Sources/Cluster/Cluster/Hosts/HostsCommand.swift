@@ -19,7 +19,7 @@ extension Command {
       _ = try plan.requireMembership()
       let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
       let records = try await store.records()
-      let listed = records.roster
+      let listed = records.hostList
       let rows = try records.allHosts(historyIn: folder).hosts.map { host in
         let pods = plan.nodeSettings.clusterRange.part(host.podRangeIndex, prefixLength: 24)
         let joining = host.roles.isServer && !host.isServing ? " (joining)" : ""

@@ -103,13 +103,15 @@ private struct HostReset {
     return try await store.closing {
       let records = try await store.records()
       // After a restore, the control hosts reserve this host's name until it leaves.
-      guard let step = try registration.observe(records).registration else { return records.roster }
+      guard let step = try registration.observe(records).registration else {
+        return records.hostList
+      }
       do {
         _ = try await registration.perform(step, records, store)
       } catch is HostRegistration.Rejected {
         return HostList()
       }
-      return try await store.records().roster
+      return try await store.records().hostList
     }
   }
 

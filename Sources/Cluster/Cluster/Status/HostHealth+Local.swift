@@ -123,7 +123,7 @@ extension HostHealth {
     -> [Certificate]
   {
     let files = PKIDirectory(cluster: directory)
-    let authorities = plan.doors.map { domain in
+    let authorities = plan.domains.map { domain in
       let lifetimes = ((try? files.certificates(domain.authority)) ?? []).map(\.lifetime)
       // The first CA signs. It may come close to its expiry if its successor already exists.
       let signer = lifetimes.first.flatMap { $0.end <= Machine.wallTime() ? $0 : nil }

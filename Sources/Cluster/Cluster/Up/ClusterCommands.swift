@@ -104,7 +104,7 @@ struct ClusterCommands {
     plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
 
-  private func trusted(_ door: TrustDomain) -> String { plan.trusted(door, in: folder) }
+  private func trusted(_ domain: TrustDomain) -> String { plan.trusted(domain, in: folder) }
 
   /// Tells a part of the control plane how to reach the store.
   private func clientFlags(_ name: String) -> [String] {
@@ -119,7 +119,7 @@ struct ClusterCommands {
   private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
     let leaf = Leaf.storeClient(ofNode: node, in: plan)
     let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
-    return storeAccess(at: endpoints, as: leaf.name, through: leaf.door)
+    return storeAccess(at: endpoints, as: leaf.name, through: leaf.domain)
       + keepaliveFlags(time: "3s", timeout: "2s")
   }
 
@@ -129,11 +129,11 @@ struct ClusterCommands {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
 
-  private func storeAccess(at endpoints: [String], as leaf: String, through door: TrustDomain)
+  private func storeAccess(at endpoints: [String], as leaf: String, through domain: TrustDomain)
     -> [String]
   {
     [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(door),
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(domain),
       "--cert", folder.certificate(leaf), "--key", folder.key(leaf),
     ]
   }
@@ -224,8 +224,8 @@ struct ClusterCommands {
       ] + (plan.membership.map { ["--host", $0.host.name] } ?? [])
     switch component.role {
     case .controllerManager:
-      let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
-      return flags + wishes + serviceRangeFlags + [
+      let options = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
+      return flags + options + serviceRangeFlags + [
         "--root-ca-file", trusted(.api),
         "--kubelet-certificate-authority", trusted(.agents),
         "--client-ca-file", trusted(.api),

@@ -25,7 +25,7 @@ public struct ClusterPlan: Hashable, Sendable {
   var storeQuotaBytes: Int64 = 0
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
   var sharesFolder = false
-  /// One CA serves all doors: `--pki=simple`.
+  /// One CA serves all trust domains: `--pki=simple`.
   var hasOneAuthority = false
   /// The first node's agent runs the API servers, controller managers and schedulers as static
   /// pods.

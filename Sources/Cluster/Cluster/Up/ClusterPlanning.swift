@@ -8,7 +8,7 @@ import NodeAgentCore
 /// The step that derives a cluster's plan from the earlier plan, the options and the host.
 struct ClusterPlanning {
   let folder: ClusterDirectory
-  let wishes: ClusterOptions
+  let options: ClusterOptions
   let steps: Steps
 
   private static let membersDefault = 3
@@ -19,27 +19,27 @@ struct ClusterPlanning {
       try checkWishes(against: earlier)
       try checkPorts(of: earlier)
     }
-    guard wishes.apiNames == nil || earlier?.membership != nil else {
+    guard options.apiNames == nil || earlier?.membership != nil else {
       throw CommandError(
         "--tls-san requires a multi-host cluster (keelson init): "
           + "a single-host cluster is not reachable from other hosts")
     }
     var plan = try earlier ?? newStorePlan()
-    if wishes.isStoreOnly { return try recordStorePlan(plan, replacing: earlier) }
+    if options.isStoreOnly { return try recordStorePlan(plan, replacing: earlier) }
     let isFirstUp = plan.isStandaloneStore
     try activateAll(in: &plan)
-    try wishes.apply(to: &plan)
+    try options.apply(to: &plan)
     if plan.membership == nil {
-      if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
+      if let nodes = options.nodes { plan.grow(toNodes: nodes) }
       try addNodePorts(to: &plan)
       try addComponents(to: &plan)
       try addAPIServers(to: &plan)
     }
     if plan.roles.contains(.node) {
-      settleRuntime(&plan.nodeSettings.runtime, isOpen: isFirstUp && wishes.runtime == nil)
+      settleRuntime(&plan.nodeSettings.runtime, isOpen: isFirstUp && options.runtime == nil)
     }
     var recorded = earlier
-    let network = NetworkPlanning(folder: folder, wishes: wishes, earlier: earlier, steps: steps)
+    let network = NetworkPlanning(folder: folder, options: options, earlier: earlier, steps: steps)
     try network.settle(&plan) { plan in
       if plan != recorded { try Files.replace(folder.clusterFile, with: plan.encoded) }
       recorded = plan
@@ -60,7 +60,7 @@ struct ClusterPlanning {
     }
     var plan = base
     plan.reduceToStore()
-    try wishes.apply(to: &plan)
+    try options.apply(to: &plan)
     try addNodePorts(to: &plan)
     if plan != earlier { try Files.replace(folder.clusterFile, with: plan.encoded) }
     steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
@@ -83,36 +83,36 @@ struct ClusterPlanning {
     let isFirstUp = plan.isStandaloneStore
     plan.activateAll()
     if isFirstUp {
-      plan.grow(toNodes: wishes.nodes ?? 1)
+      plan.grow(toNodes: options.nodes ?? 1)
       plan.nodeSettings.runtime = .containers
     }
     for server in plan.apiServers { try requireFree(server.port, for: server.name) }
   }
 
   private func checkWishes(against plan: ClusterPlan) throws {
-    if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
+    if plan.membership != nil, let flag = options.flagOfWholeCluster {
       throw CommandError(
         "--\(flag) is a cluster-wide option and cannot be used on an individual host "
           + "of a multi-host cluster",
         advice: "omit the flag")
     }
     let fixed = [
-      ("pki", wishes.hasOneAuthority, plan.hasOneAuthority),
-      ("static-pods", plan.isStandaloneStore ? nil : wishes.hasStaticPods, plan.hasStaticPods),
+      ("pki", options.hasOneAuthority, plan.hasOneAuthority),
+      ("static-pods", plan.isStandaloneStore ? nil : options.hasStaticPods, plan.hasStaticPods),
     ]
     for (flag, wished, present) in fixed where wished == !present {
       throw CommandError(
         "--\(flag) cannot be changed: it was set when the cluster in \(folder.path) was created",
         advice: "omit the flag, or choose another --dir")
     }
-    if let members = wishes.members, members != plan.members.count {
+    if let members = options.members, members != plan.members.count {
       throw CommandError(
         "--members cannot be changed from \(plan.members.count) to \(members): the number of "
           + "store members was set when the cluster in \(folder.path) was created",
         advice: "omit --members, or choose another --dir")
     }
     let present = plan.nodeSettings.clusterRange
-    if let range = wishes.ranges.pods?.v4, range != present, !plan.isStoreOnly,
+    if let range = options.ranges.pods?.v4, range != present, !plan.isStoreOnly,
       try ClusterProcesses(folder: folder).isSupervised()
     {
       throw CommandError(
@@ -127,7 +127,7 @@ struct ClusterPlanning {
     let processes = try ClusterProcesses(folder: folder)
     guard try !processes.isSupervised() else { return }
     var started = plan
-    if wishes.isStoreOnly { started.reduceToStore() }
+    if options.isStoreOnly { started.reduceToStore() }
     for (name, port) in started.listeners where try processes.process(name) == nil {
       try requireFree(port, for: name)
     }
@@ -144,7 +144,7 @@ struct ClusterPlanning {
   private func newStorePlan() throws -> ClusterPlan {
     var plan = ClusterPlan(
       token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
-    for index in 0..<(wishes.members ?? Self.membersDefault) {
+    for index in 0..<(options.members ?? Self.membersDefault) {
       var ports = ClusterPlan.defaultPorts(index)
       if !isFree(ports.client) || !isFree(ports.peer) { ports = try sparePorts(beside: plan) }
       plan.members.append(
@@ -214,7 +214,7 @@ struct ClusterPlanning {
 
   /// Their number is the one asked for, one at least; those of an earlier `up` stay.
   private func addAPIServers(to plan: inout ClusterPlan) throws {
-    for number in 1...max(1, wishes.apiServers ?? 1)
+    for number in 1...max(1, options.apiServers ?? 1)
     where !plan.apiServers.contains(where: { $0.number == number }) {
       let wanted = ClusterAPIServer.defaultPort(number)
       let isTaken = plan.ports.contains(wanted) || !isFree(wanted)

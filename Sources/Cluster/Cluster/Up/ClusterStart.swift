@@ -14,7 +14,7 @@ import StoreClient
 struct ClusterStart {
   let folder: ClusterDirectory
   let loop: EventLoop
-  let wishes: ClusterOptions
+  let options: ClusterOptions
   let steps: Steps
   /// It returns only once every process does its work.
   var waits = true
@@ -48,7 +48,8 @@ struct ClusterStart {
       complain("Warning: every image pull will fail: \(problem)")
     }
     let earlier = try ClusterPlan.read(folder)
-    let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
+    let plan = try ClusterPlanning(folder: folder, options: options, steps: steps).plan(
+      from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
     for step in try planned(try observe(plan).steps) {
       try await perform(step, from: earlier, to: plan)
@@ -193,10 +194,10 @@ struct ClusterStart {
       return steps.done("certificates", "not renewed yet: \(failure.message)")
     }
     steps.done("certificates", outcome.made == 0 ? "up to date" : "\(outcome.made) issued")
-    for door in outcome.founded where !isNew {
-      steps.done(door.authority, "was missing; created a new CA")
+    for domain in outcome.founded where !isNew {
+      steps.done(domain.authority, "was missing; created a new CA")
     }
-    for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
+    for (domain, step) in outcome.steps { steps.done(domain.authority, step.result) }
   }
 
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {

@@ -33,7 +33,7 @@ extension ClusterPlan {
   ) -> (endpoints: [String], credentials: StoreCredentials) {
     let leaf = roles.isServer ? Leaf.root : Leaf.storeClient(ofNode: nodes[0], in: self)
     let credentials = StoreCredentials(
-      trustedCAs: trusted(leaf.door, in: folder), certificate: folder.certificate(leaf.name),
+      trustedCAs: trusted(leaf.domain, in: folder), certificate: folder.certificate(leaf.name),
       key: folder.key(leaf.name))
     return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
   }

@@ -21,7 +21,7 @@ extension Command {
         let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(
-          folder: folder, loop: loop, wishes: try .ofStore(values), steps: steps)
+          folder: folder, loop: loop, options: try .ofStore(values), steps: steps)
         let plan: ClusterPlan
         if let cluster = try ClusterPlan.read(folder), !cluster.isStoreOnly,
           !cluster.members.isEmpty, try ClusterProcesses(folder: folder).isSupervised()
@@ -78,7 +78,7 @@ extension Command {
 
 /// Waits for the members of a cluster that `keelson up` started, and changes nothing.
 private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) async throws {
-  let options = start.wishes
+  let options = start.options
   guard options.members ?? plan.members.count == plan.members.count,
     options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
   else {

@@ -45,7 +45,7 @@ extension Command {
         let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(
-          folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
+          folder: folder, loop: loop, options: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
           discardedLogPosition: values.givenText("discard-log-from"),
           restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
@@ -53,7 +53,7 @@ extension Command {
         let users =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
         try users?.check()
-        let ingress = start.wishes.ingress
+        let ingress = start.options.ingress
         if users != nil || ingress != nil, let plan = try ClusterPlan.read(folder),
           !plan.isStoreOnly
         {

@@ -181,7 +181,7 @@ struct Upgrade {
   }
 
   private func start() throws -> ClusterStart {
-    ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+    ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once users are used.

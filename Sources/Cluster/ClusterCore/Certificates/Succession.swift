@@ -1,7 +1,7 @@
 public import Base
 
-/// The authorities that one door trusts, and the steps by which a new one takes the old one's
-/// place.
+/// The authorities that one trust domain trusts, and the steps by which a new one takes the old
+/// one's place.
 ///
 ///     step         trusted     signs
 ///                  old         old

@@ -38,9 +38,9 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Adds the store's current hosts and the uids of removed ones.
-  public mutating func record(_ roster: HostList, removed uids: Set<String>) {
+  public mutating func record(_ hostList: HostList, removed uids: Set<String>) {
     removed.formUnion(uids)
-    for host in roster.hosts { seen[host.uid] = host }
+    for host in hostList.hosts { seen[host.uid] = host }
     for uid in removed { seen[uid] = nil }
   }
 
@@ -59,14 +59,14 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Returns the host list without the removed hosts that a restore has brought back.
-  public func excludingRemoved(_ roster: HostList) -> HostList {
-    HostList(roster.hosts.filter { !removed.contains($0.uid) })
+  public func excludingRemoved(_ hostList: HostList) -> HostList {
+    HostList(hostList.hosts.filter { !removed.contains($0.uid) })
   }
 
   /// Returns the host list with the hosts that have yet to register again after a restore. Their
   /// names, addresses and pod ranges stay reserved until they are removed.
-  public func includingMissing(_ roster: HostList) -> HostList {
-    var hosts = excludingRemoved(roster).hosts
+  public func includingMissing(_ hostList: HostList) -> HostList {
+    var hosts = excludingRemoved(hostList).hosts
     var names = Set(hosts.map(\.name))
     for var host in seen.values.sorted(by: { $0.uid < $1.uid })
     where names.insert(host.name).inserted {
@@ -79,21 +79,21 @@ public struct HostHistory: Hashable, Sendable {
   /// Returns true if a host of that name was seen and has not been removed.
   public func hasHost(named name: String) -> Bool { seen.values.contains { $0.name == name } }
 
-  public func registration(of host: Host, in roster: HostList) -> Registration {
+  public func registration(of host: Host, in hostList: HostList) -> Registration {
     if removed.contains(host.uid) { return .removed }
-    if roster[host.name]?.uid == host.uid { return .registered }
+    if hostList[host.name]?.uid == host.uid { return .registered }
     // A release with shorter uids may have removed the host without recording that.
     guard host.uid.utf8.count == Host.uidLength || seen[host.uid] != nil else { return .removed }
-    let other = excludingRemoved(roster).hosts.first {
+    let other = excludingRemoved(hostList).hosts.first {
       $0.name == host.name || $0.address == host.address || $0.podRangeIndex == host.podRangeIndex
     }
     return other.map(Registration.conflicting) ?? .missing
   }
 
   /// Throws unless the host is registered or may register again.
-  public func checkRegistration(of host: Host, in roster: HostList) throws(HostList.Refusal) {
+  public func checkRegistration(of host: Host, in hostList: HostList) throws(HostList.Refusal) {
     let advice = "; run 'keelson reset' (volume data is preserved), then join again"
-    switch registration(of: host, in: roster) {
+    switch registration(of: host, in: hostList) {
     case .registered, .missing: return
     case .removed: throw .init("the host \(host.name) was removed from its cluster" + advice)
     case .conflicting(let other):

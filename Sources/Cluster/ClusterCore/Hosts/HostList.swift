@@ -5,7 +5,7 @@ public import JSON
 public struct HostList: Hashable, Sendable {
   public let hosts: [Host]
 
-  /// Says why the roster stays as it is, in words for the person who asked.
+  /// Says why the host list stays as it is, in words for the person who asked.
   public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
     public let message: String
     public var description: String { message }

@@ -19,20 +19,19 @@ struct ExternalCallRunner {
     workers = try WorkerPool(threads: Self.concurrentMax)
   }
 
-  func run(_ errand: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
+  func run(_ call: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
     // The wait for a thread counts too, because the next leader relies on the deadline.
-    let deadline = Machine.now() + errand.patience
-    loop.offload(to: workers, { Self.outcome(of: errand, by: deadline) }, completion: finish)
+    let deadline = Machine.now() + call.patience
+    loop.offload(to: workers, { Self.outcome(of: call, by: deadline) }, completion: finish)
   }
 
-  private static func outcome(of errand: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome
-  {
-    let late = "\(errand.program) timed out after \(errand.patience.milliseconds / 1000)s"
+  private static func outcome(of call: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome {
+    let late = "\(call.program) timed out after \(call.patience.milliseconds / 1000)s"
     guard Machine.now() < deadline else { return .failed(reason: late) }
     do {
       let run = try ProgramRun(
-        ProcessSpecification(errand.program, errand.arguments),
-        input: Bytes(errand.input.text() + "\n"),
+        ProcessSpecification(call.program, call.arguments),
+        input: Bytes(call.input.text() + "\n"),
         patience: deadline - Machine.now() + .milliseconds(1))
       if run.hasSucceeded { return .done(output: run.output) }
       let lastLine = run.errors.text.split(byte: "\n").last?.prefix(reasonLengthMax)

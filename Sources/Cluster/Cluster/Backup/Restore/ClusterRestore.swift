@@ -91,7 +91,7 @@ struct ClusterRestore {
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     let options: ClusterOptions = isStoreOnly ? try .ofStore(flags.parse([])) : try .none()
-    var start = ClusterStart(folder: directory, loop: loop, wishes: options, steps: steps)
+    var start = ClusterStart(folder: directory, loop: loop, options: options, steps: steps)
     start.isRestoring = true
     return start
   }

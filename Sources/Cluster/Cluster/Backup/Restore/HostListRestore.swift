@@ -54,10 +54,10 @@ struct HostListRestore {
   }
 
   private func updateHosts(in store: HostStore) async throws {
-    let stored = try await store.records().roster
+    let stored = try await store.records().hostList
     for host in hosts.records(replacing: stored) { _ = try await store.update { _ in host } }
     while case let records = try await store.records(),
-      hosts.history.excludingRemoved(records.roster) != records.roster
+      hosts.history.excludingRemoved(records.hostList) != records.hostList
     {
       try await store.commit(records.hosts.writes(repeatingRemovalOf: hosts.history))
     }

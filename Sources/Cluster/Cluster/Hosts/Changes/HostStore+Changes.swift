@@ -20,7 +20,7 @@ extension HostStore {
     }
     let records = try await records()
     _ = try decide(records)
-    guard let current = records.roster[wanted.name] else {
+    guard let current = records.hostList[wanted.name] else {
       throw HostChangeError.notRegistered(wanted.name)
     }
     let dropped = current.roles.subtracting(wanted.roles)

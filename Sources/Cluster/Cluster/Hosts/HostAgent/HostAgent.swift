@@ -328,8 +328,8 @@ actor HostAgent: LoopActor {
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
     let nextStep = try upkeep.nextStep(hosts: rotationHosts)
     guard nextStep <= Machine.wallTime() else { return min(outcome.nextDue, nextStep) }
-    for (door, step) in try await upkeep.rotate([]).steps {
-      logger.info(step.result, ["ca": door.authority])
+    for (domain, step) in try await upkeep.rotate([]).steps {
+      logger.info(step.result, ["ca": domain.authority])
     }
     return now
   }

@@ -17,8 +17,8 @@ struct HostAgentStatus {
     var standing = "store not reachable"
     if let records {
       let isRemoved = records.hosts.removed.contains(host.uid)
-      standing = "one of \(records.roster.hosts.count) hosts"
-      if records.roster[host.name]?.uid != host.uid {
+      standing = "one of \(records.hostList.hosts.count) hosts"
+      if records.hostList[host.name]?.uid != host.uid {
         registration = isRemoved ? .removed : .missing
         standing = isRemoved ? "removed: run keelson reset" : "not registered: run keelson up"
       }

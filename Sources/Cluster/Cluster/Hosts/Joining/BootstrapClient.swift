@@ -86,9 +86,9 @@ struct BootstrapClient {
   func renew(_ plan: ClusterPlan) async throws -> Int {
     let key = try PrivateKey.generate()
     let host = try plan.requireMembership().host
-    let papers = try await ask(
+    let credentials = try await ask(
       .renew, ["publicKey": try Self.publicHalf(key), "host": host.json], plan)
-    return try keep(papers, for: key, of: plan)
+    return try keep(credentials, for: key, of: plan)
   }
 
   /// Returns the versions of the control hosts that answer.
@@ -127,9 +127,9 @@ struct BootstrapClient {
   }
 
   /// Saves a `join` or `renew` response, and returns the number of certificates.
-  func keep(_ papers: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
-    guard let authorities = SharedAuthorities(papers["authorities"]),
-      let servers = HostList(papers["servers"])
+  func keep(_ credentials: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
+    guard let authorities = SharedAuthorities(credentials["authorities"]),
+      let servers = HostList(credentials["servers"])
     else {
       throw CommandError(
         "cannot get this host's certificates: the control plane host sent an invalid response")
@@ -137,7 +137,7 @@ struct BootstrapClient {
     try authorities.keep(in: folder)
     try Membership.keep(servers, in: folder)
     let leaves = Leaf.all(of: plan, in: folder).compactMap { leaf in
-      papers["leaves"]?[leaf.name]?.string.map { (name: leaf.name, pem: Bytes($0)) }
+      credentials["leaves"]?[leaf.name]?.string.map { (name: leaf.name, pem: Bytes($0)) }
     }
     try folder.withFilesLocked {
       for leaf in leaves {

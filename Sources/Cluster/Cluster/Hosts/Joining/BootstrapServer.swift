@@ -106,7 +106,7 @@ struct BootstrapServer: Sendable {
           throw Refusal(message: "this request requires an unexpired host certificate")
         }
         let host = try await registeredHost(of: peer, store)
-        try await store.records().roster.checkRemoval(of: host.name)
+        try await store.records().hostList.checkRemoval(of: host.name)
         try await store.remove(host)
         logger.info("host left the cluster", ["host": host.name])
         return [:]
@@ -131,7 +131,7 @@ struct BootstrapServer: Sendable {
     -> Host
   {
     let records = try await store.records()
-    let hosts = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
+    let hosts = try HostHistory(in: folder, adding: records).excludingRemoved(records.hostList)
     return try HostCertificate(peer).host(in: hosts)
   }
 
@@ -217,12 +217,12 @@ struct BootstrapServer: Sendable {
     (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
     request.hasNode = try await store.hasNode(applicant.name)
     let host = try await store.update { records in
-      try request.record(in: records.roster, history: HostHistory(in: folder, adding: records)) {
+      try request.record(in: records.hostList, history: HostHistory(in: folder, adding: records)) {
         Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
       }
     }
     let records = try await store.records()
-    var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
+    var answer = try credentials(of: host, for: key, plan, records.hostList, records.authorities)
     answer["host"] = host.json
     answer["clusterSettings"] = try records.settings?.opened(in: folder).limited(to: host.roles)
       .json
@@ -247,30 +247,30 @@ struct BootstrapServer: Sendable {
       guard
         let host = try HostCertificate(peer).server(in: servers, history: HostHistory(in: folder))
       else { throw error }
-      return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
+      return .object(try credentials(of: host, for: key, plan, servers, try .kept(in: folder)))
     }
-    let roster = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
+    let hostList = try HostHistory(in: folder, adding: records).excludingRemoved(records.hostList)
     switch try HostCertificate(peer).renewal(
-      claiming: Host(body["host"]), in: roster, podRange: plan.nodeSettings.clusterRange,
+      claiming: Host(body["host"]), in: hostList, podRange: plan.nodeSettings.clusterRange,
       apiAddress: plan.membership?.apiAddress)
     {
     case .register(let node):
       try await store.registerAgain(node, historyIn: folder)
       logger.info("host registered again", ["host": node.name, "address": node.address])
-      return .object(try papers(of: node, for: key, plan, roster, records.authorities))
+      return .object(try credentials(of: node, for: key, plan, hostList, records.authorities))
     case .issue(let host):
       if host.roles == .node, try await !store.hasNode(host.name) {
         throw Refusal(
           message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
       }
-      return .object(try papers(of: host, for: key, plan, roster, records.authorities))
+      return .object(try credentials(of: host, for: key, plan, hostList, records.authorities))
     }
   }
 
   /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
   /// signs for itself.
-  private func papers(
-    of host: Host, for key: PublicKey, _ own: ClusterPlan, _ roster: HostList,
+  private func credentials(
+    of host: Host, for key: PublicKey, _ own: ClusterPlan, _ hostList: HostList,
     _ authorities: SharedAuthorities?
   ) throws -> JSONObject {
     guard let authorities else {
@@ -285,15 +285,15 @@ struct BootstrapServer: Sendable {
     for leaf in Leaf.all(of: plan, in: folder) where !host.roles.contains(.controlPlane) {
       let profile = leaf.profile(
         at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity)
-      leaves[leaf.name] = try signers[leaf.door].map {
+      leaves[leaf.name] = try signers[leaf.domain].map {
         .string(try $0.issue(profile, for: key).pem().text)
       }
     }
-    var papers = JSONObject()
-    papers["leaves"] = .object(leaves)
-    papers["authorities"] = authorities.json
-    papers["servers"] = roster.servers.json
-    return papers
+    var credentials = JSONObject()
+    credentials["leaves"] = .object(leaves)
+    credentials["authorities"] = authorities.json
+    credentials["servers"] = hostList.servers.json
+    return credentials
   }
 
   private static func publicKey(in body: JSONValue) throws -> PublicKey {

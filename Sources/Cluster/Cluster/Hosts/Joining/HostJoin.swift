@@ -26,7 +26,7 @@ struct HostJoin {
         if let step = try planned({ try registration.observe(records).stepAtStart() }) {
           steps.done("cluster", try await registration.perform(step, records, store))
         }
-        try await requireListedMember(in: store, servers: records.roster.servers)
+        try await requireListedMember(in: store, servers: records.hostList.servers)
       }
     } catch let rejected as HostRegistration.Rejected {
       throw CommandError(rejected.message)
@@ -95,13 +95,13 @@ struct HostJoin {
     let host = try plan.requireMembership().host
     try await withStore { store in
       _ = try await store.update { records in
-        try planned { try RegistrationPlan.announcement(of: host, in: records.roster) }
+        try planned { try RegistrationPlan.announcement(of: host, in: records.hostList) }
       }
     }
   }
 
   func saveServers() async throws {
-    try await withStore { try Membership.keep(try await $0.records().roster.servers, in: folder) }
+    try await withStore { try Membership.keep(try await $0.records().hostList.servers, in: folder) }
     steps.done("announced", "the other hosts can now use the servers on this host")
   }
 

@@ -17,7 +17,7 @@ extension Command {
       onLoop { loop in
         let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
-        let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+        let start = ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
         let plan: ClusterPlan
         if values.boolean("convert") {
           let conversion = try ClusterConversionRunner(start: start)
@@ -104,14 +104,14 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
 extension ClusterPlan {
   /// Returns this plan with the flags of `init`, for the first host of a multi-host cluster.
   func asFirstHost(_ host: Host, _ values: FlagValues) throws -> ClusterPlan {
-    let wishes = try ClusterOptions(values)
+    let options = try ClusterOptions(values)
     var plan = self
-    try wishes.apply(to: &plan)
-    wishes.network.apply(to: &plan.network)
+    try options.apply(to: &plan)
+    options.network.apply(to: &plan.network)
     plan.network.isOn = plan.nodeSettings.runtime == .containers
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.apiAddress = try values.address("api-address")
-    membership.apiNames = wishes.apiNames ?? []
+    membership.apiNames = options.apiNames ?? []
     plan.place(membership)
     try BalancerFlags.checkPool(of: plan)
     try plan.checkRoutingFamilies()

@@ -74,7 +74,7 @@ private struct Joining {
   }
 
   func run() async throws -> ClusterPlan {
-    let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+    let start = ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
     try start.preflight()
     let lock = try start.takeLock()
     let joinSteps = try planned(try SetupPlan(folder).joinSteps)

@@ -24,7 +24,7 @@ struct HostSettingsUpdate {
 
   /// Returns the state that an attempt to apply the settings has ended in, if one was made.
   func run(_ records: ClusterRecords) async throws -> HostAgentReport.State? {
-    guard records.roster[host.name]?.uid == host.uid else { return nil }
+    guard records.hostList[host.name]?.uid == host.uid else { return nil }
     let (rollout, stored) = (records.settingsRollout, records.reports[host.uid])
     var report = stored ?? HostAgentReport(version: "")
     report.version = ProductVersion.text
@@ -62,7 +62,7 @@ struct HostSettingsUpdate {
   /// Returns nil if it is not this host's turn.
   private func apply(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
   {
-    let upLock = try ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: Steps())
+    let upLock = try ClusterStart(folder: folder, loop: loop, options: try .none(), steps: Steps())
       .takeLock()
     guard try ClusterPlan.existing(in: folder) == plan, var settings = try await lockSettings()
     else { return nil }

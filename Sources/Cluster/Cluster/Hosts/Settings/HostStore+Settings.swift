@@ -44,7 +44,7 @@ struct SealedSettings: Hashable, Sendable {
 extension ClusterRecords {
   var settingsRollout: SettingsRollout {
     SettingsRollout(
-      id: settings?.id ?? "", hosts: roster, reports: reports, lockHolder: settingsLockHolder)
+      id: settings?.id ?? "", hosts: hostList, reports: reports, lockHolder: settingsLockHolder)
   }
 }
 

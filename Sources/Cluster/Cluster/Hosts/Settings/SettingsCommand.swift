@@ -180,7 +180,7 @@ private struct SettingsSession {
     while true {
       // A store member may be restarting.
       if let records = try? await store.records() {
-        let (rollout, hosts) = (records.settingsRollout, records.roster.hosts)
+        let (rollout, hosts) = (records.settingsRollout, records.hostList.hosts)
         for host in hosts {
           guard case .applied = rollout.state(of: host), applied.insert(host.name).inserted else {
             continue
@@ -216,7 +216,7 @@ private struct SettingsSession {
     }
     say(TextTable.kubectl.text([["SETTING", "VALUE"]] + rows))
     let rollout = records.settingsRollout
-    let hosts = records.roster.hosts.map { [$0.name] + Self.cells(rollout.state(of: $0)) }
+    let hosts = records.hostList.hosts.map { [$0.name] + Self.cells(rollout.state(of: $0)) }
     say(TextTable.kubectl.text([["HOST", "STATE", "DETAILS"]] + hosts), terminator: "")
     guard let failed = rollout.failedHost else { return 0 }
     throw CommandError(

@@ -11,7 +11,7 @@ import NodeNetworkCore
 /// all the same, with all its nodes in the host's namespace.
 struct NetworkPlanning {
   let folder: ClusterDirectory
-  let wishes: ClusterOptions
+  let options: ClusterOptions
   let earlier: ClusterPlan?
   let steps: Steps
 
@@ -21,7 +21,7 @@ struct NetworkPlanning {
 
   /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
   func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
-    wishes.network.apply(to: &plan.network)
+    options.network.apply(to: &plan.network)
     try BalancerFlags.checkPool(of: plan)
     try plan.checkRoutingFamilies()
     guard plan.membership == nil else {
@@ -113,7 +113,7 @@ struct NetworkPlanning {
   /// The host routes parts of the usual range to the first cluster's further nodes, and cannot see
   /// which addresses are taken there.
   private func avoidFirstCluster(_ settings: inout NodeSettings) throws {
-    guard wishes.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
+    guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isRunning()
     else { return }
     settings.clusterRange = Self.secondClusterRange
@@ -132,7 +132,7 @@ struct NetworkPlanning {
   private func overlap(in plan: ClusterPlan) throws -> String? {
     guard let objection = try plan.overlapOnThisHost() else { return nil }
     let advice = "change the pod range with --cluster-cidr, or the node range with --node-cidr"
-    guard !wishes.ranges.isAnyGiven else {
+    guard !options.ranges.isAnyGiven else {
       throw CommandError(objection, advice: advice)
     }
     return "\(objection); \(advice)"
