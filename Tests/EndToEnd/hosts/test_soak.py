@@ -3,9 +3,9 @@
 KEELSON_SOAK_SECONDS sets the duration (default 240), and KEELSON_SOAK_SEED the sequence of faults.
 
 No acknowledged write may be lost, and resource usage must level off. The first third of the run is a warm-up. The
-rule for each resource: its minimum in the last third must not exceed its maximum in the second third by more than
-a tenth plus the resource's slack. The minimum ignores peaks, so only lasting growth fails. Events expire after an hour
-and the store compacts every five minutes, so a short run detects only fast leaks of memory and disk space.
+rule for each resource: its minimum in the last third must not exceed its minimum in the second third by more than
+a tenth plus the resource's slack. Minimums ignore peaks, so only lasting growth fails. Events would accumulate for an
+hour, so the test deletes them. The store compacts only every five minutes, so its disk usage is compared with the maximum.
 
 A power failure resets a process's usage. One control plane host and the node therefore lose power only during the
 warm-up, and only these two hosts are measured. None of their processes may restart afterward.
@@ -33,8 +33,8 @@ KEYS = 200
 
 def growth(second, last):
     """Returns the resources that break the rule. Each argument maps (owner, resource) to its samples."""
-    return {key: (max(second[key]), min(last[key])) for key in last
-            if min(last[key]) > 1.1 * max(second[key]) + SLACK[key[1]]}
+    before = {key: (max if key[1] == "disk" else min)(second[key]) for key in last}
+    return {key: (before[key], min(last[key])) for key in last if min(last[key]) > 1.1 * before[key] + SLACK[key[1]]}
 
 
 class Ledger(machines.Writer):
@@ -160,6 +160,7 @@ class Soak(machines.Case):
                     faults[self.inject(chance, hosts, hosts[1:3] if third else hosts, ledger)] += 1
                     for host in hosts:
                         lab.until(host.is_sound, host.logs)
+                    first.run("keelson store del --prefix /registry/events/")
                     for _ in range(3):
                         ledger.goes_on()
                         measured = [self.measure(host, samples) for host in (first, node)]
@@ -182,4 +183,8 @@ class Rule(unittest.TestCase):
     def test_a_leak_fails_and_a_peak_does_not(self):
         key = ("c1/keeper", "descriptors")
         self.assertEqual(growth({key: [20, 22]}, {key: [90, 22]}), {})
-        self.assertEqual(growth({key: [20, 22]}, {key: [31, 33]}), {key: (22, 31)})
+        self.assertEqual(growth({key: [20, 22]}, {key: [31, 33]}), {key: (20, 31)})
+
+    def test_steady_growth_fails(self):
+        key = ("c1/apiserver-1", "memory")
+        self.assertIn(key, growth({key: [50 << 20, 75 << 20]}, {key: [75 << 20, 100 << 20]}))
