@@ -61,10 +61,12 @@ struct SharedAuthorities: Hashable, Sendable {
   }
 
   /// Makes this the host's copy, unless that is newer, and has the files agree with the copy.
-  func keep(in folder: ClusterDirectory) throws {
+  func keep(in folder: ClusterDirectory, replacesNewer: Bool = false) throws {
     try folder.withFilesLocked {
       var newest = self
-      if let known = try Self.kept(in: folder), known.generation > generation { newest = known }
+      if !replacesNewer, let known = try Self.kept(in: folder), known.generation > generation {
+        newest = known
+      }
       try Files.update(folder.authoritiesFile, to: Bytes(newest.json.text(.indented) + "\n"))
       try newest.unpack(into: folder, key: try SymmetricKey.ofCluster(in: folder))
     }

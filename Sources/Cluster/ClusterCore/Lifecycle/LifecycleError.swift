@@ -9,6 +9,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
   case memberOutdated(String, server: IPv4Address?)
   case memberDataMissing(directory: String)
   case restoreUnfinished(directory: String)
+  case oldServersRunning
   case notRunning
   case removalOfLocalHost(String)
   case removalOfRunningHost(String)
@@ -29,6 +30,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .memberDataMissing(let directory):
       "\(directory) contains no data, and the store has no other member to copy it from"
     case .restoreUnfinished(let directory): "a restore in \(directory) has not finished"
+    case .oldServersRunning: "this host has reconnected to its old servers, which are still running"
     case .notRunning: "the cluster is not running on this host"
     case .removalOfLocalHost(let host): "cannot remove \(host): it is the local host"
     case .removalOfRunningHost(let host):
@@ -55,6 +57,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .memberDataMissing:
       "mount the disk that has the data, or run 'keelson restore FILE' with a backup"
     case .restoreUnfinished: "run 'keelson restore FILE' again"
+    case .oldServersRunning: "run 'keelson down' on them, then run this command again"
     case .notRunning: "run 'keelson up' to start it with this version"
     case .removalOfLocalHost: "run 'keelson reset' to remove this host"
     case .removalOfRunningHost:

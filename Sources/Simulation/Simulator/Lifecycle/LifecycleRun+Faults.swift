@@ -57,7 +57,9 @@ extension LifecycleRun {
     if let task = tasks.first(where: \.isRestore) {
       return expected(with: .store).filter { $0 != task.host }.map { .down($0) }
     }
-    return expected.filter { !cluster.hosts[$0].runsAgent && cluster.hosts[$0].files.plan != nil }
+    var hosts = expected
+    if case .reset(let host, _)? = tasks.first { hosts.append(host) }
+    return hosts.filter { !cluster.hosts[$0].runsAgent && cluster.hosts[$0].files.plan != nil }
       .map { .up($0) }
   }
 }

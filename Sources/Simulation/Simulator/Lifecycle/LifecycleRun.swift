@@ -74,6 +74,7 @@ struct LifecycleRun {
       trace.add(UInt64(cluster.changes << 8 | actor.host))
       // An empty queue stays, because a command can crash after its last effect.
       queues[actor] = queue
+      if let host = cluster.restartedAgent.take() { stopAgent(on: host) }
       for case .agent(let host, _) in queues.keys where !cluster.hosts[host].runsAgent {
         stopAgent(on: host)
       }

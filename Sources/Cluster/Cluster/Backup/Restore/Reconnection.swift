@@ -40,6 +40,11 @@ struct Reconnection {
         let replaced = try await ProcessReplacement(plan: plan, folder: directory, loop: loop)
           .followServers()
         start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
+      case .checkServers:
+        let servers = try ClusterPlan.existing(in: directory).others(with: .controlPlane)
+        guard servers.contains(where: { $0.address == address }) else {
+          throw CommandError(.oldServersRunning)
+        }
       }
     }
     try lock.unlock()
@@ -64,10 +69,11 @@ struct Reconnection {
     return .seconds(3)
   }
 
-  /// A certificate renewal returns the server list, and registers a node that the store lacks.
+  /// A certificate renewal returns the server list, and registers a node that the store lacks. The
+  /// server's CAs replace this host's, whose generation may come from an abandoned store.
   private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws {
     do {
-      _ = try await client.renew(plan.withOnlyServer(at: address))
+      _ = try await client.renew(plan.withOnlyServer(at: address), replacesAuthorities: true)
     } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
       throw CommandError(
         "cannot authenticate with \(address): it belongs to another cluster, or the CAs were "
@@ -91,6 +97,8 @@ struct Reconnection {
     let processes = try ClusterProcesses(folder: directory)
     if let agent = try processes.process(Membership.keeper) {
       try processes.dismiss(agent, named: Membership.keeper)
+      // The old process must not write the server list afterward.
+      if agent.pid != Machine.processID { _ = try processes.end([agent], grace: .seconds(5)) }
     }
     return try processes.isSupervised()
   }

@@ -83,11 +83,14 @@ struct BootstrapClient {
   // MARK: - With the host's certificate
 
   /// Replaces all of the host's certificates and their key, and returns their number.
-  func renew(_ plan: ClusterPlan) async throws -> Int {
+  func renew(_ plan: ClusterPlan, replacesAuthorities: Bool = false) async throws -> Int {
     let key = try PrivateKey.generate()
     let host = try plan.requireMembership().host
     let credentials = try await ask(
       .renew, ["publicKey": try Self.publicHalf(key), "host": host.json], plan)
+    if replacesAuthorities {
+      try SharedAuthorities(credentials["authorities"])?.keep(in: folder, replacesNewer: true)
+    }
     return try keep(credentials, for: key, of: plan)
   }
 

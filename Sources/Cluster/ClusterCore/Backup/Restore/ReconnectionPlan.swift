@@ -7,11 +7,13 @@ public enum ReconnectionPlan {
     case moveMemberDataAside
     /// Restarts the host agent, and the processes that have the old server addresses.
     case restartComponents
+    /// Fails if the host agent has written the list of old servers that are still running.
+    case checkServers
   }
 
   /// `member` is nil if the host has no member, or if the store has no other one.
   public static func steps(member: MemberPlan?) -> [Step] {
-    guard let member, member.entry == nil else { return [.restartComponents] }
+    guard let member, member.entry == nil else { return [.restartComponents, .checkServers] }
     return [.stopHost, .fetchServers, .moveMemberDataAside]
   }
 }

@@ -29,10 +29,11 @@ extension ModelCluster {
     return []
   }
 
-  mutating func requestCertificates(for host: Int, from addresses: [IPv4Address]? = nil) throws
+  /// The CAs of the server at `address` replace the host's, even if those are newer.
+  mutating func requestCertificates(for host: Int, from address: IPv4Address? = nil) throws
     -> [ModelEffect]
   {
-    for server in bootstrapServers(of: host, at: addresses) {
+    for server in bootstrapServers(of: host, at: address.map { [$0] }) {
       guard let credentials = try? renew(host, on: server) else { continue }
       // The response of a server with a wrong clock would make the host agent repeat forever.
       if credentials.certificate == hosts[host].files.certificate,
@@ -41,6 +42,7 @@ extension ModelCluster {
       {
         return []
       }
+      if address != nil { hosts[host].files.authorities = credentials.authorities }
       return Self.save(credentials, on: host)
     }
     throw Unavailable(operation: "renew the certificates")

@@ -120,13 +120,19 @@ extension ModelCluster {
       return ReconnectionPlan.steps(member: member).effects { cluster, step in
         switch step {
         case .stopHost: cluster.hosts[host].processes = nil
-        case .fetchServers: return try cluster.requestCertificates(for: host, from: [address])
+        case .fetchServers: return try cluster.requestCertificates(for: host, from: address)
         case .moveMemberDataAside: cluster.hosts[host].files.member = nil
-        case .restartComponents: cluster.hosts[host].processes?.agent = ModelHost.Agent()
+        case .restartComponents: cluster.restartAgent(on: host)
+        case .checkServers:
+          guard
+            cluster.hosts[host].others(with: .controlPlane).contains(where: {
+              $0.address == address
+            })
+          else { throw LifecycleError.oldServersRunning }
         }
         return []
       }
     }
-    return try requestCertificates(for: host, from: [address]) + [decision, Self.start(host)]
+    return try requestCertificates(for: host, from: address) + [decision, Self.start(host)]
   }
 }

@@ -66,6 +66,6 @@ extension ModelCluster {
         "the store lost its quorum while the member of \(name) restarted")
     }
     hosts[host].processes?.versions[component] = files.tableVersion
-    if component == "agent" { hosts[host].processes?.agent = ModelHost.Agent() }
+    if component == "agent" { restartAgent(on: host) }
   }
 }

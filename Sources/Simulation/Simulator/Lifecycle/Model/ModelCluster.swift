@@ -17,6 +17,8 @@ struct ModelCluster {
   var violation: String?
   /// Whether a new CA has started signing without some hosts, because its deadline had passed.
   var hasPassedRotationDeadline = false
+  /// The host whose agent the last effect has restarted.
+  var restartedAgent: Int?
   /// The number of writes to `hosts` and `stores`.
   private(set) var changes = 0
   private var lastID = 0
@@ -35,6 +37,11 @@ struct ModelCluster {
 
   mutating func require(_ rule: Bool, _ message: String) {
     if !rule, violation == nil { violation = message }
+  }
+
+  mutating func restartAgent(on host: Int) {
+    hosts[host].processes?.agent = ModelHost.Agent()
+    restartedAgent = host
   }
 
   func time(on host: Int) -> WallTime {
