@@ -3,7 +3,7 @@ import ClusterCore
 import JSON
 import Testing
 
-private func host(_ name: String, _ number: UInt32, _ roles: HostRoles = .all) -> Host {
+private func record(_ name: String, _ number: UInt32, _ roles: HostRoles = .all) -> Host {
   var host = Host(name: name, address: IPv4Address(bits: 0x0A00_0000 + number), roles: roles)
   host.uid = name + String(repeating: "0", count: Host.uidLength - name.count)
   (host.podRangeIndex, host.isServing) = (Int(number), roles.isServer)
@@ -25,22 +25,22 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   }
 
   @Test func `the only member does not start without its data`() throws {
-    var plan = StartPlan(host: host("a", 1))
+    var plan = StartPlan(host: record("a", 1))
     plan.memberDirectory = "/d"
     #expect(try plan.steps().contains(.announce))
-    plan.servers = HostList([host("a", 1)])
+    plan.servers = HostList([record("a", 1)])
     #expect(throws: LifecycleError.memberDataMissing(directory: "/d")) { try plan.steps() }
-    plan.servers = HostList([host("a", 1), host("b", 2)])
+    plan.servers = HostList([record("a", 1), record("b", 2)])
     #expect(try plan.steps().contains(.addMember))
   }
 
   @Test func `after a change of roles, the member is added before the process table changes`()
     throws
   {
-    var changed = host("a", 1)
+    var changed = record("a", 1)
     changed.generation = 1
     var plan = StartPlan(host: changed)
-    plan.servers = HostList([host("b", 2)])
+    plan.servers = HostList([record("b", 2)])
     let order = try plan.steps().filter { $0 == .addMember || $0 == .updateProcesses }
     #expect(order == [.addMember, .updateProcesses])
   }
@@ -49,11 +49,11 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   func `only a host without a member announces itself again after a restore`(
     roles: HostRoles, step: RegistrationPlan.Step?
   ) {
-    let own = host("b", 2, roles)
-    var record = own
-    record.isServing = false
+    let own = record("b", 2, roles)
+    var stored = own
+    stored.isServing = false
     let plan = RegistrationPlan(
-      host: own, servers: HostList([own]), list: HostList([host("a", 1), record]),
+      host: own, servers: HostList([own]), list: HostList([record("a", 1), stored]),
       history: HostHistory())
     #expect(plan.stepWhileRunning == step)
   }
@@ -61,7 +61,7 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   @Test func `a joining member gets certificates while the store is down, but a node does not`()
     throws
   {
-    var (joining, node, history) = (host("b", 2, .store), host("n", 3, .node), HostHistory())
+    var (joining, node, history) = (record("b", 2, .store), record("n", 3, .node), HostHistory())
     (joining.isServing, node.isServing) = (false, false)
     history.record(HostList([joining, node]), removed: [])
     func server(_ host: Host) throws -> Host? {
@@ -74,19 +74,19 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
 
   @Test func `a removal warns if the store tolerates fewer failures afterward`() {
     let warnings = (1...5).map { (count: UInt32) in
-      let list = HostList((1...count).map { host("h\($0)", $0) })
-      return HostRemovalPlan.toleranceWarning(removing: host("h1", 1), from: list) != nil
+      let list = HostList((1...count).map { record("h\($0)", $0) })
+      return HostRemovalPlan.toleranceWarning(removing: record("h1", 1), from: list) != nil
     }
     #expect(warnings == [false, false, true, false, true])
   }
 
   @Test func `a repeated restore keeps the servers that the first attempt has replaced`() {
     var replaced = ReplacedServers()
-    replaced.add([host("a", 1), host("b", 2), host("n", 3, .node)])
+    replaced.add([record("a", 1), record("b", 2), record("n", 3, .node)])
     replaced = ReplacedServers(replaced.json)
     replaced.add([])
-    replaced.update(servers: HostList([host("new", 2)]))
-    #expect(replaced.addresses == [host("a", 1).address])
+    replaced.update(servers: HostList([record("new", 2)]))
+    #expect(replaced.addresses == [record("a", 1).address])
   }
 }
 
@@ -96,9 +96,9 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
       RotationPlan(now: time(day: day), terms: CertificateTerms()), HostAgentReport(version: "")
     )
     report.authoritiesGeneration = reported
-    let node = host("n", 2, .node)
+    let node = record("n", 2, .node)
     plan.hosts = RotationPlan.Hosts(
-      HostList([host("a", 1), node]), beside: "a", reports: [node.uid: report], generation: 2)
+      HostList([record("a", 1), node]), beside: "a", reports: [node.uid: report], generation: 2)
     return plan
   }
 
