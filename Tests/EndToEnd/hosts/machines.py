@@ -182,6 +182,12 @@ class Machine:
             "; cat /proc/[0-9]*/comm 2> /dev/null | grep -E 'keelson|runc' || true").splitlines())
 
 
+def with_clock(offset):
+    """Returns a command prefix. The faketime program fails if a killed process with the same PID has left its semaphore."""
+    lab.need("faketime", "faketime")
+    return "env", f"LD_PRELOAD={next(Path('/usr/lib').glob('*/faketime/libfaketime.so.1'))}", f"FAKETIME={offset}"
+
+
 def swift_libraries():
     """Returns the folders that a debug build needs beside Debian's."""
     found = re.findall(r"=> (\S+)/libswift", lab.run("ldd", lab.KEELSON, check=False).stdout)

@@ -40,7 +40,7 @@ class Revocation(machines.Case):
         """Returns a certificate as earlier releases issued it: valid from an hour ago, and without a host's uid."""
         directory = self.enterContext(tempfile.TemporaryDirectory())
         pair, signer = [f"{directory}/crt", f"{directory}/key"], self.control.disk / "pki" / authority
-        lab.run(lab.need("faketime", "faketime"), "-f", "-1h", "openssl", "req", "-new", "-x509", "-nodes", "-newkey", "ec",
+        lab.run(*machines.with_clock("-1h"), "openssl", "req", "-new", "-x509", "-nodes", "-newkey", "ec",
                 "-pkeyopt", "ec_paramgen_curve:P-256", "-subj", subject, "-CA", f"{signer}.crt", "-CAkey", f"{signer}.key",
                 "-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=clientAuth", "-out", pair[0], "-keyout", pair[1])
         return pair
@@ -49,7 +49,14 @@ class Revocation(machines.Case):
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
         tls.load_cert_chain(*pair)
-        connection = self.enterContext(tls.wrap_socket(socket.create_connection((self.control.address, port))))
+
+        def attempt():
+            # The node agent restarts when the list of store members changes.
+            with contextlib.suppress(ConnectionRefusedError):
+                return socket.create_connection((self.control.address, port))
+            return None
+
+        connection = self.enterContext(tls.wrap_socket(lab.until(attempt, f"port {port}")))
         path = "/api/v1/services?watch=true" if port == 6443 else "/healthz" if port == 10250 else "/version"
         if port != 2380:
             with contextlib.suppress(OSError):
@@ -59,13 +66,14 @@ class Revocation(machines.Case):
     def accepted(self, clients):
         return [is_open(self.connect(*client)) for client in clients]
 
-    def check_removal(self, revoked, kept):
+    def check_removal(self, revoked, kept, restarted_ports=()):
         """Removes the host, and returns the output. Each client is a port with a certificate and its key."""
         self.assertEqual(self.accepted(revoked + kept), [True] * len(revoked + kept))
-        closing, staying = ([self.connect(*client) for client in clients] for clients in (revoked, kept))
+        lasting = [client for client in kept if client[0] not in restarted_ports]
+        closing, staying = ([self.connect(*client) for client in clients] for clients in (revoked, lasting))
         said = self.control.run("keelson hosts remove old --force")
         lab.until(lambda: not any(map(is_open, closing)), "the connections to close", seconds=5)
-        self.assertEqual([is_open(connection) for connection in staying], [True] * len(kept))
+        self.assertEqual([is_open(connection) for connection in staying], [True] * len(lasting))
         self.assertEqual(self.accepted(revoked + kept), [False] * len(revoked) + [True] * len(kept))
         return said
 
@@ -101,7 +109,8 @@ class Revocation(machines.Case):
             (10250, self.issue_without_uid("agent-ca", "/CN=kube-apiserver-kubelet-client"))]
         kept = [(6443, self.copy(self.other, "api/kubernetes-admin")), (2379, self.copy(third, "clients/root")),
                 (10250, self.copy(third, "agents/kube-apiserver"))]
-        said = self.check_removal(revoked, kept)
+        # The API server and the node agent restart, because the list of store members changes.
+        said = self.check_removal(revoked, kept, restarted_ports=(6443, 10250))
         self.assertIn("kubeconfig from old is not revoked", said)
         self.assertIn("Only a CA rotation protects", said)
         lab.until(lambda: not any(line == "keelson" for line in self.other.traces()), self.other.logs)

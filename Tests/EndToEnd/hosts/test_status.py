@@ -210,7 +210,7 @@ class OneControlHost(StatusCase):
 
         pki = n1.disk / "pki"
         request = lab.run("openssl", "req", "-new", "-key", f"{pki}/api/n1.key", "-subj", "/O=system:nodes/CN=system:node:n1")
-        lab.run("faketime", "-f", "-360d", "openssl", "x509", "-req", "-days", "365", "-CA", f"{pki}/api-ca.crt",
+        lab.run(*machines.with_clock("-8641h"), "openssl", "x509", "-req", "-days", "365", "-CA", f"{pki}/api-ca.crt",
                 "-CAkey", f"{c1.disk}/pki/api-ca.key", "-out", f"{pki}/api/n1.crt", input=request.stdout)
         finding, = self.await_findings(c1, "CertificateExpiring n1")
         self.assertIn("api/n1 on n1 expires in 4d", finding["message"])
