@@ -4,6 +4,8 @@ Containers start at once and obey the annotations of hollow nodes. None is ever 
 """
 
 import http.server
+import ipaddress
+import itertools
 import json
 import queue
 import ssl
@@ -21,6 +23,7 @@ TERMINATED = 143
 WORKERS = 8
 # The pod may be gone, or another may have its name.
 OUTDATED = (404, 409, 422)
+ADDRESSES = itertools.count(int(ipaddress.ip_address("10.128.0.1")))
 
 
 def now():
@@ -67,7 +70,9 @@ class Worker:
                 options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
                 api.call("DELETE", self.path(pod), options, OUTDATED)
         elif uid not in self.phases:
-            self.report(pod, "Running", {"running": {"startedAt": now()}}, startTime=now())
+            address = str(ipaddress.ip_address(next(ADDRESSES)))
+            self.report(pod, "Running", {"running": {"startedAt": now()}}, startTime=now(),
+                        podIP=address, podIPs=[{"ip": address}])
             if run_time := hollow(pod, "run-time"):
                 step = (self.end, pod, int(hollow(pod, "exit-code", 0)))
                 threading.Timer(seconds(run_time), self.steps.put, [step]).start()
