@@ -83,14 +83,46 @@ private func place(_ value: JSONValue?) -> UInt? {
     #expect(throws: JSONError.self) { try share(nested(215, labels), &subtrees) }
   }
 
-  @Test func `what was not met for two generations is forgotten`() throws {
+  @Test func `a subtree is kept while a value refers to it, and forgotten afterwards`() throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     func labels(_ number: Int) -> String { #"{"labels":{"application":"number \#(number)"}}"# }
     let first = try share(labels(0), &subtrees)
-    for number in 1...1500 { _ = try share(labels(number), &subtrees) }
+    for number in 1...50_000 { _ = try share(labels(number), &subtrees) }
     #expect(place(try share(labels(0), &subtrees)["labels"]) == place(first["labels"]))
-    for number in 3000...6000 { _ = try share(labels(number), &subtrees) }
-    #expect(place(try share(labels(0), &subtrees)["labels"]) != place(first["labels"]))
+    #expect(subtrees.count < 6000)
+  }
+
+  @Test(arguments: [
+    #"{"application":"one","b":[true,null,-0,12]}"#, #"{"application":"caf\u00e9 \/","b":1e3}"#,
+    #"{ "application" : "one", "b" : "\"\n" }"#, #"{"application":"café crème","b":0.5}"#,
+    "{" + (0..<40).map { #""m\#($0)":1,"# }.joined() + #""application":"one","b":2}"#,
+  ])
+  func `a shared object behaves like any other`(labels: String) throws {
+    var subtrees = SharedSubtrees(below: ["labels"])
+    let plain = try JSONValue(parsing: Bytes(labels))
+    let edits: [(inout JSONObject) -> Void] = [
+      { _ in }, { $0["b"] = nil }, { $0["b"] = 7 }, { $0["new"] = 7 },
+      { _ = $0.append(.init(name: "b", value: 7)) }, { $0.removeAll { $0.name == "b" } },
+    ]
+    for edit in edits {
+      var shared = try #require(try share(#"{"labels":\#(labels)}"#, &subtrees)["labels"]?.object)
+      var expected = try #require(plain.object)
+      edit(&shared)
+      edit(&expected)
+      for style in [JSONStyle.compact, .indented] {
+        #expect(JSONValue.object(shared).text(style) == JSONValue.object(expected).text(style))
+      }
+      #expect(shared == expected && expected == shared && shared.hashValue == expected.hashValue)
+      #expect(shared["application"] == plain["application"] && shared.count == expected.count)
+    }
+    #expect(subtrees.count == 1)
+  }
+
+  @Test func `shared objects with their members in another order are equal`() throws {
+    var subtrees = SharedSubtrees(below: ["labels"])
+    let first = try share(#"{"labels":{"application":"one","tier":"web"}}"#, &subtrees)
+    #expect(first == (try share(#"{"labels":{"tier":"web","application":"one"}}"#, &subtrees)))
+    #expect(first != (try share(#"{"labels":{"tier":"wex","application":"one"}}"#, &subtrees)))
   }
 
   @Test(arguments: 0..<50) func `any value reads as without sharing`(seed: UInt64) throws {

@@ -99,13 +99,12 @@ extension StoredObject {
 }
 
 extension SharedSubtrees {
-  /// What the pods of one owner, and objects that one component writes, have alike.
+  /// The parts of API objects that the pods of one owner, or successive versions, have in common.
   public static var ofObjects: SharedSubtrees {
     SharedSubtrees(below: [
-      "affinity", "conditions", "containers", "env", "fieldsV1", "initContainers", "labels",
-      "managedFields", "ownerReferences", "securityContext", "selector", "spec", "state",
-      "template",
-      "tolerations", "topologySpreadConstraints", "volumes",
+      "affinity", "conditions", "containers", "fieldsV1", "initContainers", "labels",
+      "ownerReferences", "securityContext", "selector", "state", "tolerations",
+      "topologySpreadConstraints", "volumes",
     ])
   }
 }

@@ -23,16 +23,26 @@ public struct JSONObject: Sendable {
     }
   }
 
-  public private(set) var members: [Member]
-  /// Names to places, kept only for objects whose search would be slow: names come from peers.
-  /// It is nil for others, since even an empty dictionary is retained with each copy.
-  private var places: [Bytes: Int]?
+  private enum Detail: Sendable {
+    /// The positions of the members by name. Names come from peers, so a search must not be linear.
+    case places([Bytes: Int])
+    /// The object's content. `own` is empty until the object is modified.
+    case encoded(EncodedObject)
+  }
 
-  /// Objects beyond this many members are searched by hash.
+  private var own: [Member]
+  private var detail: Detail?
+
+  /// Objects with more members than this are searched by hash.
   private static let searchedMax = 32
 
   public init() {
-    members = []
+    own = []
+  }
+
+  init(_ encoded: EncodedObject) {
+    own = []
+    detail = .encoded(encoded)
   }
 
   /// If a name occurs twice, the last value is used.
@@ -41,16 +51,29 @@ public struct JSONObject: Sendable {
     for member in members { self[member.name] = member.value }
   }
 
+  public var members: [Member] {
+    if case .encoded(let encoded) = detail { encoded.object.own } else { own }
+  }
+
+  /// The object's compact text, if it is available without encoding.
+  var compactText: Bytes? {
+    if case .encoded(let encoded) = detail, encoded.isCompact { encoded.text } else { nil }
+  }
+
   public var count: Int { members.count }
   public var isEmpty: Bool { members.isEmpty }
 
   /// Setting nil removes the member; setting a new name puts it last. A removal takes linear
   /// time, so use `removeAll(where:)` to remove many members.
   public subscript(name: String) -> JSONValue? {
-    @inline(never) get { place(of: name).map { members[$0].value } }
+    @inline(never) get {
+      if case .encoded(let encoded) = detail { return encoded.object[name] }
+      return place(of: name).map { own[$0].value }
+    }
     set {
+      decode()
       switch (place(of: name), newValue) {
-      case (let place?, let value?): members[place].value = value
+      case (let place?, let value?): own[place].value = value
       case (let place?, nil): remove(at: place)
       case (nil, let value?): insert(Member(name: name, value: value))
       case (nil, nil): break
@@ -58,8 +81,9 @@ public struct JSONObject: Sendable {
     }
   }
 
-  /// Puts the member last; false, and nothing changes, when its name is there already.
+  /// Appends the member. Returns false, and changes nothing, if its name exists already.
   public mutating func append(_ member: Member) -> Bool {
+    decode()
     guard place(of: member.name) == nil else { return false }
     insert(member)
     return true
@@ -73,51 +97,81 @@ public struct JSONObject: Sendable {
 
   /// Removes a member in constant time. In a large object, the last member takes its position.
   mutating func removeUnordered(_ name: String) {
-    guard let place = places?.removeValue(forKey: Bytes(name)) else { return self[name] = nil }
-    let last = members.removeLast()
-    guard place < members.count else { return }
-    members[place] = last
-    places?[Bytes(last.name)] = place
+    decode()
+    guard detail != nil, let place = place(of: name) else { return self[name] = nil }
+    let last = own.removeLast()
+    if place < own.count { own[place] = last }
+    editPlaces { places in
+      places[Bytes(last.name)] = place
+      places[Bytes(name)] = nil
+    }
+  }
+
+  private mutating func decode() {
+    if case .encoded(let encoded) = detail { self = encoded.object }
   }
 
   private mutating func insert(_ member: Member) {
-    members.append(member)
-    if places != nil || members.count > Self.searchedMax {
-      if places == nil { indexAll() } else { places?[Bytes(member.name)] = members.count - 1 }
+    let place = own.count
+    own.append(member)
+    if detail != nil {
+      editPlaces { $0[Bytes(member.name)] = place }
+    } else if own.count > Self.searchedMax {
+      indexAll()
     }
   }
 
   private mutating func remove(at place: Int) {
-    let name = members.remove(at: place).name
-    places?[Bytes(name)] = nil
-    places = places?.mapValues { $0 > place ? $0 - 1 : $0 }
+    let name = own.remove(at: place).name
+    editPlaces { places in
+      places[Bytes(name)] = nil
+      places = places.mapValues { $0 > place ? $0 - 1 : $0 }
+    }
+  }
+
+  /// Edits the positions in place, if the object has them.
+  private mutating func editPlaces(_ edit: (inout [Bytes: Int]) -> Void) {
+    guard case .places(var places) = detail else { return }
+    detail = nil
+    edit(&places)
+    detail = .places(places)
   }
 
   private mutating func indexAll() {
-    places = Dictionary(members.indices.map { (Bytes(members[$0].name), $0) }) { _, last in last }
+    detail = .places(Dictionary(own.indices.map { (Bytes(own[$0].name), $0) }) { _, last in last })
   }
 
   private func place(of name: String) -> Int? {
-    if let places { return places[Bytes(name)] }
-    return members.indices.first { members[$0].name.hasBytes(of: name) }
+    if case .places(let places) = detail { return places[Bytes(name)] }
+    let (members, count) = (own.span, name.utf8.count)
+    for place in members.indices where members[place].name.utf8.count == count {
+      if members[place].name.hasBytes(of: name) { return place }
+    }
+    return nil
   }
 }
 
 extension JSONObject {
-  /// Members whose names are known to differ: nobody searches for twins.
+  /// Makes an object of members whose names are known to differ.
   public init(distinct members: [Member]) {
-    self.members = members
+    own = members
     if members.count > Self.searchedMax { indexAll() }
   }
 }
 
 extension JSONObject: Hashable {
   public static func == (left: JSONObject, right: JSONObject) -> Bool {
-    guard left.count == right.count else { return false }
-    // Copies of one object, as most parts of two versions are.
-    if left.members.span.isIdentical(to: right.members.span) { return true }
-    for (place, member) in left.members.enumerated() {
-      let other = right.members[place]
+    if case .encoded(let one) = left.detail, case .encoded(let other) = right.detail,
+      one === other || one.text == other.text
+    {
+      return true
+    }
+    let (members, others) = (left.members, right.members)
+    guard members.count == others.count else { return false }
+    // Two versions of an object share most of their storage.
+    if members.span.isIdentical(to: others.span) { return true }
+    for (place, member) in members.enumerated() {
+      let other = others[place]
       let isAtSamePlace = other.name.hasBytes(of: member.name)
       guard (isAtSamePlace ? other.value : right[member.name]) == member.value else { return false }
     }

@@ -18,10 +18,17 @@ public struct JSONOutline: Sendable {
   /// Nil for a text of any other form, broken ones among them: `JSONValue(parsing:)` reads it, or
   /// says what is wrong.
   public init?(_ text: Bytes) {
-    var walk = OutlineWalk(text.array)
+    var walk = OutlineWalk(text.array, recordsMembers: true)
     guard walk.isPlainObject() else { return nil }
     self.text = text
     members = walk.members
+  }
+
+  /// Returns whether the text has an outline and no white space. `JSONStyle.compact` then writes
+  /// its value as the same bytes.
+  static func isCompactObject(_ text: Bytes) -> Bool {
+    var walk = OutlineWalk(text.array, recordsMembers: false)
+    return walk.isPlainObject() && !walk.hasSpace
   }
 
   /// The text of a member's member; nil where there is none.
@@ -39,14 +46,18 @@ private struct OutlineWalk {
   /// twice in one object is found by them.
   private var names: [Range<Int>] = []
   private(set) var members: [JSONOutline.Member] = []
+  private let recordsMembers: Bool
+  private(set) var hasSpace = false
   /// Arrays and objects within each other.
   private static let depthMax = 100
   /// Members of one object, each of which is compared with all before it.
   private static let membersMax = 64
 
-  init(_ text: [UInt8]) {
+  init(_ text: [UInt8], recordsMembers: Bool) {
     self.text = text
-    members.reserveCapacity(48)
+    self.recordsMembers = recordsMembers
+    names.reserveCapacity(32)
+    if recordsMembers { members.reserveCapacity(48) }
   }
 
   mutating func isPlainObject() -> Bool {
@@ -87,7 +98,7 @@ private struct OutlineWalk {
       skipSpace()
       let begin = place
       guard value(depth: depth) else { return false }
-      if depth == 2 {
+      if depth == 2, recordsMembers {
         members.append(
           JSONOutline.Member(outer: names[first - 1], inner: name, value: begin..<place))
       }
@@ -177,7 +188,7 @@ private struct OutlineWalk {
   private mutating func skipSpace() {
     while place < text.count {
       switch text[place] {
-      case 0x20, 0x09, 0x0A, 0x0D: place += 1
+      case 0x20, 0x09, 0x0A, 0x0D: (place, hasSpace) = (place + 1, true)
       default: return
       }
     }

@@ -78,6 +78,8 @@ struct JSONParser {
   private static let duplicatesMax = 100
   /// Nil where nothing is shared.
   var subtrees: SharedSubtrees?
+  /// Shared subtrees do not nest, because each holds a copy of its text.
+  private var isInSubtree = false
   /// Members and elements of the objects and arrays that are being read, the innermost one's last:
   /// what is read keeps arrays of just its size.
   private var members: [JSONObject.Member] = []
@@ -187,15 +189,16 @@ struct JSONParser {
   private static func takeLast<Element>(_ count: Int, of read: inout [Element]) -> [Element] {
     var own: [Element] = []
     own.reserveCapacity(count)
-    own.append(contentsOf: read[(read.count - count)...])
-    read.removeLast(count)
+    // Moving the elements avoids a retain and a release for each.
+    for _ in 0..<count { own.append(read.removeLast()) }
+    own.reverse()
     return own
   }
 
   private mutating func parseWord(
-    _ word: StaticString, as value: JSONValue
+    _ word: String, as value: JSONValue
   ) throws(JSONError) -> JSONValue {
-    for byte in "\(word)".utf8 { try expect(byte) }
+    for byte in word.utf8 { try expect(byte) }
     return value
   }
 
@@ -204,7 +207,7 @@ struct JSONParser {
   private mutating func parseMember(
     _ name: String, depth: Int
   ) throws(JSONError) -> JSONValue {
-    guard subtrees?.isLookedFor(below: name) == true, offset < text.count else {
+    guard !isInSubtree, subtrees?.sharesSubtrees(below: name) == true, offset < text.count else {
       return try parseValue(depth: depth)
     }
     guard text[offset] == UInt8(ascii: "[") else { return try parseShared(depth: depth) }
@@ -214,39 +217,47 @@ struct JSONParser {
   private mutating func parseShared(depth: Int) throws(JSONError) -> JSONValue {
     guard offset < text.count, text[offset] == UInt8(ascii: "{"), let span = sharedSpan(depth)
     else { return try parseValue(depth: depth) }
-    let own = Bytes(text)[span]
-    if let value = subtrees?.value(of: own) {
+    if let known = subtrees?.object(of: Bytes(text)[span]) {
       offset = span.upperBound
-      return value
+      return .object(JSONObject(known))
     }
-    let value = try parseValue(depth: depth)
-    subtrees?.note(value, of: own)
-    return value
+    // A slice would keep the whole document in memory.
+    let own = Bytes(Array(text[span]))
+    isInSubtree = true
+    defer { isInSubtree = false }
+    let encoded: EncodedObject
+    if let compact = EncodedObject(compact: own) {
+      encoded = compact
+    } else {
+      encoded = EncodedObject(own, parsed: try parseObject(depth: try deeper(depth)))
+    }
+    offset = span.upperBound
+    subtrees?.insert(encoded)
+    return .object(JSONObject(encoded))
   }
 
-  /// Where the object that begins here stands, if it is short enough to be shared and as a part of
-  /// this text not too deep. Says nothing of whether it is well formed.
+  /// Returns the range of the object that starts here, if its length and depth allow sharing it.
+  /// The object may still be malformed.
   private func sharedSpan(_ depth: Int) -> Range<Int>? {
-    let text = text
+    let text = text.span
     let end = min(text.count, offset + SharedSubtrees.bytes.upperBound)
     var open = 0
-    var isText = false
     var place = offset
     while place < end {
-      switch text[place] {
-      case UInt8(ascii: "\""): isText.toggle()
-      case UInt8(ascii: "\\"): place += 1
-      case UInt8(ascii: "{") where !isText, UInt8(ascii: "[") where !isText:
+      let byte = text[place]
+      place += 1
+      if byte == UInt8(ascii: "\"") {
+        while place < end, text[place] != UInt8(ascii: "\"") {
+          place += text[place] == UInt8(ascii: "\\") ? 2 : 1
+        }
+        place += 1
+      } else if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") {
         open += 1
         if depth + open > options.depthMax { return nil }
-      case UInt8(ascii: "}") where !isText, UInt8(ascii: "]") where !isText:
+      } else if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") {
         open -= 1
-        if open == 0 {
-          return place + 1 - offset >= SharedSubtrees.bytes.lowerBound ? offset..<place + 1 : nil
-        }
-      default: break
+        if open == 0 { return SharedSubtrees.bytes.contains(place - offset) ? offset..<place : nil }
       }
-      place += 1
     }
     return nil
   }

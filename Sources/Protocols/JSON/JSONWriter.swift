@@ -46,6 +46,7 @@ extension JSONValue {
       if !elements.isEmpty { buffer.breakLine(level) }
       buffer.write(UInt8(ascii: "]"))
     case .object(let object):
+      if level == nil, let text = object.compactText { return buffer.write(text) }
       buffer.write(UInt8(ascii: "{"))
       for (place, member) in object.members.enumerated() {
         buffer.separate(place, level)

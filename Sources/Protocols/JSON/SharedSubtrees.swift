@@ -1,35 +1,34 @@
 import Base
 
-/// Subtrees that many texts have alike, such as the containers of a Deployment's pods: each is
-/// parsed once and then held once by all the values that have it. So are longer strings.
+/// A table of the subtrees that many documents have in common, such as the containers of a
+/// Deployment's pods, or of successive versions of one pod. Each is held once, as an
+/// `EncodedObject`. Longer strings are held once too.
 ///
-/// Only objects below the members that are named are looked for, as such a member's value or as
-/// elements of its array. What was not met for a while is forgotten: two generations are kept, each
-/// of at most `countMax` texts and `bytesMax` of their bytes.
+/// A subtree is an object that is the value of one of the named members, or an element of that
+/// value. It stays in the table at least as long as a value refers to it.
 public struct SharedSubtrees: Sendable {
-  /// Texts of other lengths, in bytes, are not worth a search, or the memory.
-  static let bytes = 24...8192
-  private static let countMax = 1024
-  private static let bytesMax = 256 << 10
+  /// Texts of other lengths, in bytes, are not worth a lookup.
+  static let bytes = 24...32768
+  private static let slackBytes = 128 << 10
 
-  private let names: Set<String>
-  /// A bit for each name's `mark`. Most other names have none of these bits, which is told faster
-  /// than by the set.
-  private let marks: UInt64
-  private var young: [Bytes: JSONValue] = [:]
-  private var youngBytes = 0
-  private var old: [Bytes: JSONValue] = [:]
-  /// Nil where nothing is shared.
+  private let names: [String]
+  /// By the checksum of the text. If two texts collide, the later one replaces the other.
+  private var objects: [UInt32: EncodedObject] = [:]
+  /// Unused entries are removed when this many more bytes have been added.
+  private var bytesUntilSweep = Self.slackBytes
+  /// Nil if nothing is shared.
   private var texts: SharedTexts?
 
-  /// Looks below members with these names, at any depth; for none, nothing is shared.
-  public init(below names: Set<String>) {
+  /// Shares the subtrees below members with these names, at any depth.
+  public init(below names: [String]) {
     self.names = names
-    marks = names.reduce(0) { $0 | Self.mark(of: $1) }
     texts = names.isEmpty ? nil : SharedTexts()
   }
 
-  /// Nil for what is no UTF-8.
+  /// The number of subtrees in the table.
+  public var count: Int { objects.count }
+
+  /// Returns nil for invalid UTF-8.
   mutating func text(of bytes: ArraySlice<UInt8>) -> String? {
     guard SharedTexts.bytes.contains(bytes.count), texts != nil else {
       return String(utf8: bytes)
@@ -37,35 +36,38 @@ public struct SharedSubtrees: Sendable {
     return texts?.text(of: bytes)
   }
 
-  func isLookedFor(below name: String) -> Bool {
-    marks & Self.mark(of: name) != 0 && names.contains(name)
-  }
-
-  /// One of 64 bits, by the name's length and its first letter.
-  private static func mark(of name: String) -> UInt64 {
-    1 << ((UInt64(name.utf8.count) * 7 + UInt64(name.utf8.first ?? 0)) % 64)
-  }
-
-  mutating func value(of text: Bytes) -> JSONValue? {
-    if let value = young[text] { return value }
-    // The key that is there, not the text: that one is a part of a whole document.
-    guard let place = old.index(forKey: text) else { return nil }
-    let (kept, value) = old.remove(at: place)
-    insert(value, for: kept)
-    return value
-  }
-
-  /// `text` is copied.
-  mutating func note(_ value: JSONValue, of text: Bytes) {
-    insert(value, for: Bytes(text.array))
-  }
-
-  private mutating func insert(_ value: JSONValue, for text: Bytes) {
-    if young.count >= Self.countMax || youngBytes + text.count > Self.bytesMax {
-      old = young
-      young = [:]
-      youngBytes = 0
+  func sharesSubtrees(below name: String) -> Bool {
+    let count = name.utf8.count
+    for index in names.indices where names[index].utf8.count == count {
+      if names[index].hasBytes(of: name) { return true }
     }
-    if young.updateValue(value, forKey: text) == nil { youngBytes += text.count }
+    return false
+  }
+
+  func object(of text: Bytes) -> EncodedObject? {
+    objects[CRC32C.checksum(text)].flatMap { $0.text == text ? $0 : nil }
+  }
+
+  mutating func insert(_ object: EncodedObject) {
+    objects[CRC32C.checksum(object.text)] = object
+    bytesUntilSweep -= object.text.count
+    if bytesUntilSweep < 0 { removeUnused() }
+  }
+
+  private mutating func removeUnused() {
+    var unused: [UInt32] = []
+    var usedBytes = 0
+    // `indices` would hold a second reference to the dictionary's storage.
+    var index = objects.startIndex
+    while index != objects.endIndex {
+      if isKnownUniquelyReferenced(&objects.values[index]) {
+        unused.append(objects.keys[index])
+      } else {
+        usedBytes += objects.values[index].text.count
+      }
+      index = objects.index(after: index)
+    }
+    for checksum in unused { objects[checksum] = nil }
+    bytesUntilSweep = Self.slackBytes + usedBytes / 8
   }
 }
