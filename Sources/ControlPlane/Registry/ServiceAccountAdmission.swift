@@ -28,13 +28,14 @@ enum ServiceAccountAdmission {
         reason: "error looking up service account \(namespace)/\(name): "
           + "serviceaccount \"\(name)\" not found")
     }
+    let controller = meta?["ownerReferences"]?.array?.first { $0["controller"] == true }
     pod.edit("spec") { spec in
       spec["serviceAccountName"] = .string(name)
       spec["serviceAccount"] = .string(name)
       if spec["automountServiceAccountToken"]?.bool
         ?? account.json["automountServiceAccountToken"]?.bool ?? true
       {
-        mountToken(in: &spec, &random)
+        mountToken(in: &spec, controller: controller?["uid"]?.string, &random)
       }
       if (spec["imagePullSecrets"]?.array ?? []).isEmpty,
         let secrets = account.json["imagePullSecrets"]?.array, !secrets.isEmpty
@@ -79,10 +80,17 @@ enum ServiceAccountAdmission {
   }
 
   /// Mounts the token in every container that has no other volume at the token's path.
-  private static func mountToken(in spec: inout JSONObject, _ random: inout PRNG) {
+  private static func mountToken(
+    in spec: inout JSONObject, controller: String?, _ random: inout PRNG
+  ) {
     let volumes = spec["volumes"]?.array ?? []
     let known = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
-    let name = known ?? ObjectNames.generated(volumePrefix, &random)
+    var name = known ?? ObjectNames.generated(volumePrefix, &random)
+    if known == nil, let controller {
+      // With one name, the pods of a controller have identical containers, which caches hold once.
+      var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
+      name = ObjectNames.generated(volumePrefix, &seeded)
+    }
     var isMounted = false
     for list in ["initContainers", "containers"] {
       guard var containers = spec[list]?.array else { continue }
