@@ -157,6 +157,21 @@ private func guarded() throws -> Store {
     try store.revoke(5)
   }
 
+  @Test func `a forbidden key between two permitted ones still protects its lease`() throws {
+    let store = try guarded()
+    store.identity = root
+    try store.grant(5, ttl: 60)
+    for key: Bytes in ["/nodes/n1/actual/node", "/nodes/n1/desired/x", "/nodes/n1/heartbeat"] {
+      try store.put(key, lease: 5)
+    }
+    store.identity = node("n1")
+    #expect(throws: KVError.permissionDenied) { try store.revoke(5) }
+    store.identity = root
+    try store.put("/nodes/n1/desired/x")
+    store.identity = node("n1")
+    try store.revoke(5)
+  }
+
   @Test func `a grant opens exactly its key while it exists`() throws {
     let store = try guarded()
     let secret: Bytes = "/registry/secrets/ns/db"

@@ -137,6 +137,13 @@ extension KeySpace {
     of lease: Lease, _ access: Access, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.isAdministrator { return }
+    // All Events share a lease, and each put under it gets here.
+    if let bounds = lease.keyBounds, !bounds.upperBound.isEmpty,
+      permissions.covers(
+        KeyRange(key: bounds.lowerBound, rangeEnd: bounds.upperBound.successor), access)
+    {
+      return
+    }
     // Every key fails with the same error, so the order does not matter.
     for key in lease.keys {
       try require(access, KeyRange(key: key, rangeEnd: Bytes()), permissions)

@@ -9,6 +9,8 @@ struct Lease {
   /// The expiry under which it stands in the queue; renewals move only `expiry`.
   var queued: UInt64
   var keys: Set<Bytes> = []
+  /// A range that contains every key. It does not shrink when a key is detached.
+  var keyBounds: ClosedRange<Bytes>?
 
   /// Never in the order of the set.
   var sortedKeys: [Bytes] { keys.sorted() }
@@ -55,9 +57,10 @@ struct Lessor {
 
   /// Grants a lease, or gives one that exists other times, which may be shorter.
   mutating func set(_ id: Int64, seconds: Int64, expiry: UInt64) {
-    let keys = leases.removeValue(forKey: id)?.keys ?? []
+    let old = leases.removeValue(forKey: id)
     grant(id, seconds: seconds, expiry: expiry)
-    leases[id]?.keys = keys
+    leases[id]?.keys = old?.keys ?? []
+    leases[id]?.keyBounds = old?.keyBounds
   }
 
   mutating func renew(_ id: Int64, expiry: UInt64) {
@@ -90,7 +93,10 @@ struct Lessor {
 
   mutating func attach(_ key: Bytes, to id: Int64) {
     guard id != 0 else { return }
-    leases[id]?.keys.insert(key.detached)
+    let key = key.detached
+    let bounds = leases[id]?.keyBounds ?? key...key
+    leases[id]?.keys.insert(key)
+    leases[id]?.keyBounds = min(key, bounds.lowerBound)...max(key, bounds.upperBound)
   }
 
   mutating func detach(_ key: Bytes, from id: Int64) {
