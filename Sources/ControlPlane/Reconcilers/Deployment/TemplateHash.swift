@@ -28,7 +28,25 @@ enum TemplateHash {
   /// Whether two templates ask for the same pods, whatever their hash labels
   /// (deploymentutil.EqualIgnoreHash).
   static func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
-    left == right || canonical(written(left)) == canonical(written(right))
+    func areEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
+      left == right || canonical(written(left)) == canonical(written(right))
+    }
+    // Normalizing a pod spec is expensive. The images or the metadata usually decide without it.
+    guard images(of: left) == images(of: right),
+      areEquivalent(metadataOnly(left), metadataOnly(right))
+    else { return false }
+    return left["spec"] == right["spec"] || areEquivalent(left, right)
+  }
+
+  private static func images(of template: JSONValue) -> [String] {
+    (template["spec"]?["containers"]?.array ?? []).map { $0["image"]?.string ?? "" }
+  }
+
+  /// Returns the template without its spec and its hash label.
+  private static func metadataOnly(_ template: JSONValue) -> JSONValue {
+    var metadata = template["metadata"]?.object ?? JSONObject()
+    metadata.edit("labels") { $0[label] = nil }
+    return ["metadata": .object(metadata)]
   }
 
   /// Returns the template with the defaults that the registry gives it in a ReplicaSet.
