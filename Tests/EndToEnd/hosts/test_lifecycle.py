@@ -1,10 +1,12 @@
 """Recovery from faults in a cluster's setup, CA rotation and restore, with the procedures of the manual."""
 
 import glob
+import json
 import re
 from pathlib import Path
 
 import lab
+from machines import API_ADDRESS
 from test_backups import DIRECTORY, Case, read, write
 
 AUTHORITIES = f"{DIRECTORY}/pki/authorities.json"
@@ -36,6 +38,25 @@ class Restore(Case):
             self.assertIn(f"restored on {new.address}", (host.disk / "logs/keeper.log").read_text())
             self.assertIn("was removed", host.fails("keelson up"))
         self.assertEqual(list(self.hosts(new)), ["new"])
+
+    @lab.slow(30)
+    def test_the_only_old_control_plane_host_does_not_start_beside_the_restored_one(self):
+        old, new = self.machines("old", "new")
+        old.run(f"keelson init --api-address {API_ADDRESS}; keelson backup /backup.tar")
+        write(new, "/backup.tar", read(old, "/backup.tar"))
+        old.power_off()
+        new.run("keelson restore /backup.tar")
+        lab.until(new.is_sound, new.logs)
+        old.power_on()
+        self.assertIn("another host serves this cluster", old.fails("keelson up"))
+        self.assertTrue(is_stopped(old))
+        # The check cannot see a host that is unreachable.
+        with new.partitioned([old]):
+            old.run("keelson up")
+        lab.until(lambda: is_stopped(old), old.logs)
+        self.assertIn("was removed", old.fails("keelson up"))
+        findings = json.loads(old.run("keelson status -o json || true"))["findings"]
+        self.assertEqual([finding["id"] for finding in findings], ["HostRemoved"])
 
     @lab.slow(60)
     def test_old_members_of_a_restored_host_stop_and_can_rejoin(self):
@@ -95,6 +116,7 @@ class Authorities(Case):
         c1.run("keelson up --no-wait")
         for host in c2, c1, node:
             host.run("keelson up")
+        self.assertNotIn("CertificateInvalid", c1.run("keelson status --local || true"))
         self.assertEqual(c2.run("keelson store get mine --print-value-only"), "kept\n")
         self.await_ready(c1, hosts)
         lab.until(lambda: "not begun" not in node.run("keelson certs"), "the retirement of the old CAs")
@@ -102,6 +124,16 @@ class Authorities(Case):
 
 
 class MemberData(Case):
+    @lab.slow(15)
+    def test_a_single_host_cluster_does_not_start_empty(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1; keelson store put mine kept; keelson backup /backup.tar; keelson down")
+        host.run(f"rm -r {DIRECTORY}/store")
+        self.assertIn("contains no data", host.fails("keelson up"))
+        host.run("keelson restore /backup.tar --yes")
+        self.assertEqual(host.run("keelson store get mine --print-value-only"), "kept\n")
+        host.run("keelson down --purge; keelson up --members 1")
+
     @lab.slow(45)
     def test_the_only_member_does_not_start_empty_and_recovers_from_a_damaged_log(self):
         host, = self.machines("m1")

@@ -65,6 +65,14 @@ class Recovery(machines.Case):
         self.assertIn("n2", self.hosts())
         other.run(f"rmdir {DIRECTORY}/cluster.json.new; {join} --name n2")
 
+    @lab.slow(20)
+    def test_removing_a_host_names_the_volumes_on_it(self):
+        self.join_and_write()
+        volume = self.control.kubectl("get", "pvc/data", "-ojsonpath={.spec.volumeName}")
+        self.node.power_off()
+        self.assertIn(f"is on n1: {volume}.", self.control.run("keelson hosts remove n1 --force 2>&1"))
+        self.assertIn('no host named "n1"', self.control.run("keelson token create --replace n1 2>&1"))
+
     def test_reset_keeps_volumes_unless_it_purges(self):
         self.join_and_write()
         said = self.node.run("keelson reset")

@@ -61,9 +61,36 @@ struct HostStore {
       switch step {
       case .removeMember:
         guard let member = try await members(for: host).entry else { continue }
-        _ = try await client.memberRemove(id: member.id)
+        try await removeMember(member.id, of: host)
       case .deleteRecords: try await deleteRecords(of: host)
       }
+    }
+  }
+
+  /// Returns the names of the PersistentVolumes whose data is on the host.
+  func localVolumes(of host: Host) async throws -> [String] {
+    let prefix = Bytes("/registry/persistentvolumes/")
+    return try await client.range(RangeRequest(prefix: prefix)).kvs.compactMap { entry in
+      let volume = try? JSONValue(parsing: entry.value)
+      let terms = volume?["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.array ?? []
+      let requirements = terms.flatMap {
+        ($0["matchExpressions"]?.array ?? []) + ($0["matchFields"]?.array ?? [])
+      }
+      let isLocal = requirements.contains {
+        $0["operator"] == "In" && $0["values"] == [.string(host.name)]
+      }
+      return isLocal ? entry.key.dropFirst(prefix.count).text : nil
+    }
+  }
+
+  private func removeMember(_ id: UInt64, of host: Host) async throws {
+    do throws(StoreError) {
+      _ = try await client.memberRemove(id: id)
+    } catch {
+      guard error.description.contains(bytes: EtcdStatus.unhealthy.text) else { throw error }
+      throw CommandError(
+        "cannot remove \(host.name), because the store would lose its quorum (\(error))",
+        advice: "first start or remove the hosts that are down; 'keelson status' lists them")
     }
   }
 

@@ -61,10 +61,12 @@ extension Command {
       let host = try planned {
         try HostRemovalPlan.record(named: name, in: hosts, own: own, isRunning: isRunning)
       }
+      let volumes = try await store.localVolumes(of: host)
       try await store.remove(host)
       say("host \(name) removed")
       say(try await store.revocationNotice(for: host, in: folder))
       HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { complain($0) }
+      HostRemovalPlan.volumesWarning(removing: host, volumes: volumes).map { complain($0) }
       return 0
     }
   }

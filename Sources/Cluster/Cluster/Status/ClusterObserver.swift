@@ -1,7 +1,6 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
 import EtcdAPI
 import EventLoop
 import HTTP
@@ -9,7 +8,6 @@ import JSON
 import Linux
 import NodeAgentCore
 import StoreClient
-import Transport
 
 /// Collects a `ClusterSnapshot`. It queries all hosts and members directly and concurrently, so it
 /// finishes within a few seconds even if they are down or the store has no quorum.
@@ -139,13 +137,8 @@ struct ClusterObserver: Sendable {
   /// Any HTTP response counts, because each host checks the readiness of its own API server.
   private func probeAPIAddress() async -> ClusterSnapshot.APIAddress? {
     guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
-    var tls = TLSSettings.client(
-      trustedFile: plan.trusted(.api, in: directory), protocols: ["http/1.1"])
-    tls.ignoresDates = true
-    let response = try? await HTTPClient(
-      loop: loop, settings: ChannelSettings(tls: TLSContext(tls))
-    )
-    .send("GET", URL("https://\(address):\(Membership.apiPort)/livez"), timeout: .seconds(3))
-    return ClusterSnapshot.APIAddress(address: "\(address)", responds: response != nil)
+    let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop)
+      .status(of: "/livez", at: address, timeout: .seconds(3))
+    return ClusterSnapshot.APIAddress(address: "\(address)", responds: status != nil)
   }
 }

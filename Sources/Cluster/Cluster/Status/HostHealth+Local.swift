@@ -43,6 +43,11 @@ extension HostHealth {
     holdsAPIAddress = status.keeper?.holdsAPIAddress == true
     reachesStore = status.reachesStore
     registration = status.keeper?.registration ?? .registered
+    if let host = plan.membership?.host,
+      (try? HostHistory(in: directory))?.removed.contains(host.uid) == true
+    {
+      registration = .removed
+    }
     unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
     members = status.members.map(\.probe.health)
     components = Self.components(status, directory)
@@ -126,9 +131,10 @@ extension HostHealth {
     let authorities = plan.domains.map { domain in
       let lifetimes = ((try? files.certificates(domain.authority)) ?? []).map(\.lifetime)
       // The first CA signs. It may come close to its expiry if its successor already exists.
-      let signer = lifetimes.first.flatMap { $0.end <= Machine.wallTime() ? $0 : nil }
-      return Certificate(
-        name: domain.authority, isCA: true, lifetime: signer ?? lifetimes.max { $0.end < $1.end })
+      let now = Machine.wallTime()
+      let signer = lifetimes.first.flatMap { $0.isValid(at: now) ? nil : $0 }
+      let latest = lifetimes.filter { $0.isValid(at: now) }.max { $0.end < $1.end }
+      return Certificate(name: domain.authority, isCA: true, lifetime: signer ?? latest)
     }
     return authorities
       + Leaf.all(of: plan, in: directory).map { leaf in

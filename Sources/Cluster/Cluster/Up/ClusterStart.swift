@@ -3,6 +3,7 @@ import ClusterCore
 import CommandKit
 import Daemons
 import EventLoop
+import HTTP
 import Linux
 import NodeAgent
 import NodeAgentCore
@@ -54,6 +55,7 @@ struct ClusterStart {
     for step in try planned(try observe(plan).steps) {
       try await perform(step, from: earlier, to: plan)
     }
+    try markStoreCreated(plan)
     if discardedLogPosition != nil, waits { try ClusterFiles(folder: folder).write() }
     // A supervisor that was being killed at the first check has exited by now.
     if try !ClusterProcesses(folder: folder).isSupervised() { try await startSupervisor(plan) }
@@ -64,14 +66,22 @@ struct ClusterStart {
   private func observe(_ plan: ClusterPlan) throws -> StartPlan {
     var observed = StartPlan(host: plan.membership?.host)
     (observed.restarts, observed.waits) = (restarts, waits)
+    if let member = plan.members.first { observed.memberDirectory = folder.data(of: member.name) }
+    observed.hasMemberData = hasMemberData(plan)
+    observed.hadMemberData = Files.exists(folder.storeMarker)
     guard let membership = plan.membership else { return observed }
     observed.servers = membership.servers
     observed.isRemoved = try HostHistory(in: folder).removed.contains(membership.host.uid)
-    if let member = plan.members.first {
-      observed.memberDirectory = folder.data(of: member.name)
-      observed.hasMemberData = MemberData(path: observed.memberDirectory).exists
-    }
     return observed
+  }
+
+  private func hasMemberData(_ plan: ClusterPlan) -> Bool {
+    plan.members.contains { MemberData(path: folder.data(of: $0.name)).exists }
+  }
+
+  private func markStoreCreated(_ plan: ClusterPlan) throws {
+    guard plan.membership == nil, hasMemberData(plan) else { return }
+    try Files.update(folder.storeMarker, to: Bytes())
   }
 
   private func perform(_ step: StartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
@@ -83,6 +93,7 @@ struct ClusterStart {
     case .updateProcesses: try updateProcesses(from: earlier, to: plan)
     case .updateFirewall: HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
     case .checkRegistration: try await join.checkRegistration()
+    case .checkAPIAddress: try await checkAPIAddress(plan)
     case .addMember: try await join.addMember()
     case .startSupervisor: try await startSupervisor(plan)
     case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
@@ -114,6 +125,18 @@ struct ClusterStart {
     } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
+  }
+
+  private func checkAPIAddress(_ plan: ClusterPlan) async throws {
+    // A server can use this host's member only while that is running.
+    let processes = try ClusterProcesses(folder: folder)
+    guard let address = plan.membership?.apiAddress, !isRestoring, try !processes.isSupervised(),
+      try plan.members.allSatisfy({ try processes.process($0.name) == nil })
+    else { return }
+    let probe = APIAddressProbe(plan: plan, directory: folder, loop: loop)
+    guard await probe.status(of: "/readyz", at: address, timeout: .milliseconds(500)) == .ok
+    else { return }
+    throw CommandError(.apiAddressServed(address))
   }
 
   func preflight() throws {
@@ -223,7 +246,8 @@ struct ClusterStart {
       let index = table.rows.firstIndex(where: { $0.name == plan.members.first?.name })
     else {
       throw CommandError(
-        "--force-new-cluster requires a host with the store role in a multi-host cluster")
+        "--force-new-cluster requires a host with the store role in a multi-host cluster",
+        advice: "if every member on a single host has lost its data, run 'keelson restore FILE'")
     }
     guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
       throw CommandError(

@@ -38,6 +38,10 @@ public struct ClusterHealth: Sendable {
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
         + apiAddressFindings + backupFindings + incompleteBackup)
+    // What a stopped, removed host observes says nothing about the cluster.
+    if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
+      allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
+    }
   }
 
   /// The findings without their consequences.

@@ -150,7 +150,7 @@ struct HostCheck {
       found.append(
         finding(
           .hostRemoved, "\(host.name) was removed from the cluster",
-          fix: "run 'keelson reset'\(onHost), then join again"))
+          fix: "run 'keelson reset --force'\(onHost), then join again"))
     } else if report.registration == .missing {
       found.append(
         finding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: start))
@@ -235,7 +235,8 @@ struct HostCheck {
       found.append(
         finding(
           id, subject: component.name, "\(title) \(component.name)\(onHost) \(state)",
-          fix: restartFix(component.name)))
+          fix: (component.state == .crashLooping ? "" : "unless it is only starting, ")
+            + restartFix(component.name)))
     }
     return found
   }

@@ -61,6 +61,16 @@ public enum HostRemovalPlan {
       + ". Add a host with the store role."
   }
 
+  /// Returns a warning if the host has local volumes, which are given by name.
+  public static func volumesWarning(removing host: Host, volumes: [String]) -> String? {
+    guard !volumes.isEmpty else { return nil }
+    let more = volumes.count > 5 ? " and \(volumes.count - 5) more" : ""
+    return "Warning: the data of these PersistentVolumes is on \(host.name): "
+      + volumes.prefix(5).joined(separator: ", ") + more
+      + ". Pods that use them stay pending until a host of that name joins with the data. If the "
+      + "data is lost, delete their claims ('kubectl get pv' lists them)."
+  }
+
   private static func removable(_ name: String, in list: HostList) throws(LifecycleError) -> Host {
     do {
       return try list.checkRemoval(of: name)

@@ -9,6 +9,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
   case memberOutdated(String, server: IPv4Address?)
   case memberDataMissing(directory: String)
   case restoreUnfinished(directory: String)
+  case apiAddressServed(IPv4Address)
   case oldServersRunning
   case notRunning
   case removalOfLocalHost(String)
@@ -30,6 +31,8 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .memberDataMissing(let directory):
       "\(directory) contains no data, and the store has no other member to copy it from"
     case .restoreUnfinished(let directory): "a restore in \(directory) has not finished"
+    case .apiAddressServed(let address):
+      "another host serves this cluster at the API virtual IP \(address), probably after a restore"
     case .oldServersRunning: "this host has reconnected to its old servers, which are still running"
     case .notRunning: "the cluster is not running on this host"
     case .removalOfLocalHost(let host): "cannot remove \(host): it is the local host"
@@ -50,13 +53,17 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .alreadyJoined:
       "run 'keelson up' to start it, or 'keelson reset' to leave the cluster; to change "
         + "its address or roles, see 'keelson help host-changes'"
-    case .hostRemoved: "run 'keelson reset' (volumes are kept), then run 'keelson join' again"
+    case .hostRemoved:
+      "run 'keelson reset --force' (volumes are kept), then run 'keelson join' again"
     case .memberOutdated(_, let server):
       "to move its data aside and rejoin, run 'keelson up --server "
         + "\(server?.description ?? "ADDRESS")'"
     case .memberDataMissing:
       "mount the disk that has the data, or run 'keelson restore FILE' with a backup"
     case .restoreUnfinished: "run 'keelson restore FILE' again"
+    case .apiAddressServed:
+      "to join the restored cluster, run 'keelson reset --force' (volumes are kept) and then "
+        + "'keelson join'; to use this host's data instead, run 'keelson down' on the other host"
     case .oldServersRunning: "run 'keelson down' on them, then run this command again"
     case .notRunning: "run 'keelson up' to start it with this version"
     case .removalOfLocalHost: "run 'keelson reset' to remove this host"

@@ -8,7 +8,10 @@ public struct StartPlan: Hashable, Sendable {
   /// Whether this host's history lists it as removed.
   public var isRemoved = false
   public var memberDirectory = ""
+  /// Whether any member of this host has data.
   public var hasMemberData = false
+  /// Whether a member of a single-host cluster had data at an earlier start.
+  public var hadMemberData = false
   /// Whether components that are already running are restarted.
   public var restarts = false
   /// Whether the start ends only after every process is ready.
@@ -21,6 +24,9 @@ public struct StartPlan: Hashable, Sendable {
     case updateFirewall
     /// Applies `RegistrationPlan` and `MemberPlan.requireListed`, if the store responds.
     case checkRegistration
+    /// Fails if a working API server on another host has the API virtual IP. Such a server cannot
+    /// be using this host's member, so it belongs to a restored copy of the cluster.
+    case checkAPIAddress
     /// Applies `MemberPlan.additionSteps`.
     case addMember
     case startSupervisor
@@ -54,14 +60,17 @@ public struct StartPlan: Hashable, Sendable {
   }
 
   private func membershipSteps() throws(LifecycleError) -> [Step] {
-    guard let host else { return [] }
+    guard let host else {
+      if hadMemberData, !hasMemberData { throw .memberDataMissing(directory: memberDirectory) }
+      return []
+    }
+    if isRemoved { throw .hostRemoved(host.name) }
     let needsData = host.roles.contains(.store) && !hasMemberData
     guard !servers.hosts(with: .store, beside: host.name).isEmpty else {
       // The member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
-      return []
+      return hasMemberData ? [.checkAPIAddress] : []
     }
-    if isRemoved { throw .hostRemoved(host.name) }
     return [.checkRegistration] + (needsData ? [.addMember] : [])
   }
 

@@ -60,6 +60,8 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var pkiLock: String { run + "/pki.lock" }
   /// Names the keeper's process once it has read the roster.
   public var keeperSession: String { run + "/keeper.session" }
+  /// Exists once the store of a single-host cluster has had data.
+  public var storeMarker: String { run + "/store-created" }
   public var reserveFile: String { run + "/reserved-space" }
   public var joinSecret: String { run + "/join.secret" }
   public var replacementLock: String { run + "/replacement.lock" }

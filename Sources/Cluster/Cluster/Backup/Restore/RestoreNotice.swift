@@ -26,7 +26,7 @@ struct RestoreNotice {
       _ = try? await BootstrapClient(folder: directory, loop: loop).notify(
         address, ["address": .string("\(membership.host.address)")], plan)
     }
-    return replaced.addresses.isEmpty ? nil : .seconds(3)
+    return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
   /// Stops this host if the restored cluster at the address in `body` has no place for it.

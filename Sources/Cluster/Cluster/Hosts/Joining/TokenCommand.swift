@@ -39,8 +39,12 @@ extension Command {
       let tokens = Tokens(plan: plan, folder: folder, loop: loop)
       let name = values.givenText("replace")
       var roles = try values.roles()
-      if let name, !values.isGiven("roles") {
-        roles = try await tokens.store().records().allHosts(historyIn: folder)[name]?.roles ?? roles
+      if let name {
+        if let host = try await tokens.store().records().allHosts(historyIn: folder)[name] {
+          if !values.isGiven("roles") { roles = host.roles }
+        } else {
+          complain("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
+        }
       }
       say(try await tokens.joinCommand(roles: roles, lasting: time, replacing: name))
       return 0

@@ -49,7 +49,9 @@ extension ModelCluster {
     case .saveServers:
       let servers = stores[try store(for: host)].records.list.servers
       hosts[host].files.servers = servers
-    case .updateFirewall, .restartComponents, .labelNode, .updateNode, .checkPodNetwork: break
+    case .updateFirewall, .checkAPIAddress, .restartComponents, .labelNode, .updateNode,
+      .checkPodNetwork:
+      break
     }
     return []
   }
