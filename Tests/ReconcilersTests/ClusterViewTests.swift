@@ -19,7 +19,9 @@ import Testing
     var view = ClusterView([
       pod("1"), pod("2", owners: plain), pod("3", owners: controlled), pod("4", "b"),
     ])
-    func names() -> [String] { view.uncontrolled(.pod, in: "a").map(\.meta.name) }
+    func names() -> [String] {
+      view.uncontrolled(.pod, in: "a", matching: .everything).map(\.meta.name)
+    }
     #expect(names() == ["1", "2"])
     _ = view.put(pod("1", owners: controlled))
     #expect(names() == ["2"])
@@ -27,6 +29,6 @@ import Testing
     #expect(names() == ["2", "3"])
     _ = view.remove(pod("2").key)
     #expect(names() == ["3"])
-    #expect(view.uncontrolled(.replicaSet, in: "a").isEmpty)
+    #expect(view.uncontrolled(.replicaSet, in: "a", matching: .everything).isEmpty)
   }
 }

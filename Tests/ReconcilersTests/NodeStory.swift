@@ -24,6 +24,13 @@ struct NodeStory {
   /// Each reconciler's own, kept as a component keeps it.
   private var indexes: [(any ViewIndex)?]
 
+  private var writtenBytes = 0
+
+  struct Cost {
+    let visits: Int
+    let writtenBytes: Int
+  }
+
   private struct Work: Hashable {
     let reconciler: Int
     let key: WorkKey
@@ -44,6 +51,12 @@ struct NodeStory {
   }
 
   var now: WallTime { context.now }
+
+  /// Returns the cost since the previous call.
+  mutating func takeCost() -> Cost {
+    defer { (view.visitCount, writtenBytes) = (Guarded(0), 0) }
+    return Cost(visits: view.visitCount?.with { $0 } ?? 0, writtenBytes: writtenBytes)
+  }
 
   mutating func advance(_ duration: Duration) {
     context = PlanContext(
@@ -108,6 +121,7 @@ struct NodeStory {
     revision += 1
     try view.apply(transaction, at: revision)
     committed.append(step)
+    for case .put(_, let value) in transaction.writes { writtenBytes += value.count }
     for (old, write) in zip(before, transaction.writes) {
       follow(old: old, new: view[write.key])
     }

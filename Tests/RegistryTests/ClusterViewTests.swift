@@ -79,7 +79,7 @@ import Testing
         }
         #expect(same(view.objects(kind, in: namespace), isThere))
         #expect(
-          same(view.uncontrolled(kind, in: namespace)) {
+          same(view.uncontrolled(kind, in: namespace, matching: .everything)[...]) {
             isThere($0) && $0.meta.controller == nil
           })
       }

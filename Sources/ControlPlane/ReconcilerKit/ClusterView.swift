@@ -11,7 +11,7 @@ public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
   private var byCollection: [Collection: SortedObjects] = [:]
   @Indirect private var indexes: Indexes = Indexes()
-  private var groupsStorage = true
+  private var isFullyIndexed = true
   /// The API has these types, by the definitions in the view.
   @Indirect public private(set) var types = APITypes()
   /// Every collection holds all changes up to this revision. What a component's informers say; a
@@ -29,12 +29,15 @@ public struct ClusterView: Sendable {
   public var unreadable: [StoreKey: StoredObject] = [:]
   /// The crash context of the process, and the reconciler that is reading the view.
   public var reader: (name: String, crashContext: CrashContext)?
+  /// Counts the objects that lookups return or examine, for tests of how cost grows.
+  public var visitCount: Guarded<Int>?
 
   public init() {}
 
-  /// A view without storage groups takes objects without parsing them.
-  public init(groupsStorage: Bool) {
-    self.groupsStorage = groupsStorage
+  /// A view that is not fully indexed parses only Services and disruption budgets when it takes
+  /// them. It finds other objects by label or selector with a scan, and has no groups of them.
+  public init(isFullyIndexed: Bool) {
+    self.isFullyIndexed = isFullyIndexed
   }
 
   /// For tests and tools: a view of just these.
@@ -51,13 +54,66 @@ public struct ClusterView: Sendable {
   /// The API object with this uid.
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
-  /// All of a kind; within one namespace where one is named.
+  /// Returns all objects of a kind, or those in one namespace.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
+    visiting(slice(of: kind, in: namespace))
+  }
+
+  public func count(of kind: Kind, in namespace: String? = nil) -> Int {
+    slice(of: kind, in: namespace).count
+  }
+
+  /// Returns the objects that a selector matches.
+  public func objects(
+    _ kind: Kind, in namespace: String, matching selector: LabelSelector
+  ) -> [StoredObject] {
+    if selector.isNothing { return [] }
+    let all = slice(of: kind, in: namespace)
+    // For a large share of the namespace, a scan is cheaper than looking up and sorting names.
+    guard hasLabelIndex(kind),
+      let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
+      names.count * 4 < all.count
+    else { return visiting(all).filter { selector.matches($0.meta.labels) } }
+    visit(names.count)
+    return objects(kind, in: namespace, named: names).filter { selector.matches($0.meta.labels) }
+  }
+
+  /// Returns the objects whose `spec.selector` matches the labels.
+  public func objects(
+    _ kind: Kind, in namespace: String, selecting labels: [String: String]
+  ) -> [StoredObject] {
+    guard hasSelectorIndex(kind) else {
+      return objects(kind, in: namespace).filter { $0.selector.matches(labels) }
+    }
+    let (names, tested) = indexes.bySelector.names(selecting: labels, kind, in: namespace)
+    visit(tested)
+    return objects(kind, in: namespace, named: names)
+  }
+
+  private func objects(_ kind: Kind, in namespace: String, named names: [String]) -> [StoredObject]
+  {
+    names.sorted().compactMap { self[ObjectKey(kind, namespace: namespace, name: $0)] }
+  }
+
+  private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
       return kind.isCustom ? all.range(below: Collection.objects(kind).prefix) : all.items[...]
     }
     return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
+  }
+
+  private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.covers(kind) }
+
+  private func hasSelectorIndex(_ kind: Kind) -> Bool {
+    isFullyIndexed ? ObjectsBySelector.covers(kind) : kind == .podDisruptionBudget
+  }
+
+  private func visit(_ count: Int) { visitCount?.with { $0 += count } }
+
+  private func visiting(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
+    visit(objects?.count ?? 0)
+    return objects ?? []
   }
 
   public func objects(in collection: Collection) -> ArraySlice<StoredObject> {
@@ -67,9 +123,9 @@ public struct ClusterView: Sendable {
       let parts = byCollection.keys.filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...]
+      return visiting(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return byCollection[collection]?.items[...] ?? []
+      return visiting(byCollection[collection]?.items[...])
     }
   }
 
@@ -90,34 +146,41 @@ public struct ClusterView: Sendable {
 
   /// The API objects that name this uid among their owners.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    indexes.byOwner[uid]?.items[...] ?? []
+    visiting(indexes.byOwner[uid]?.items[...])
   }
 
-  /// The objects of a namespaced kind that no owner controls.
-  public func uncontrolled(_ kind: Kind, in namespace: String) -> ArraySlice<StoredObject> {
-    indexes.uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
-      ?? []
+  /// Returns the objects of a namespaced kind that a selector matches and no owner controls.
+  public func uncontrolled(
+    _ kind: Kind, in namespace: String, matching selector: LabelSelector
+  ) -> [StoredObject] {
+    let prefix = Bytes("/registry/\(kind.folder)/\(namespace)/")
+    let all = indexes.uncontrolledByKind[kind]?.range(below: prefix) ?? []
+    // Most namespaces have few of them, and an owner may match many pods.
+    guard all.count > 16, hasLabelIndex(kind) else {
+      return visiting(all).filter { selector.matches($0.meta.labels) }
+    }
+    return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
   /// The Pods that are bound to a node; for an empty name those that are bound to none.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    indexes.podsByNode[node]?.items[...] ?? []
+    visiting(indexes.podsByNode[node]?.items[...])
   }
 
   /// The Pods that the Job with this uid has still to look after. Those that have ended and are
   /// counted are left out, so that a Job's work does not grow with its past.
   public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
-    indexes.podsByJob[job]?.items[...] ?? []
+    visiting(indexes.podsByJob[job]?.items[...])
   }
 
   /// Everything under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    indexes.entriesByNode[node]?.items[...] ?? []
+    visiting(indexes.entriesByNode[node]?.items[...])
   }
 
-  public func members(of group: StorageGroup) -> ArraySlice<StoredObject> {
-    precondition(groupsStorage, "this view keeps no storage groups")
-    return indexes.byStorageGroup[group]?.items[...] ?? []
+  public func members(of group: ObjectGroup) -> ArraySlice<StoredObject> {
+    precondition(isFullyIndexed || group.isOfServices, "the view does not have this group")
+    return visiting(indexes.byGroup[group]?.items[...])
   }
 
   /// The Events about objects of this name, and perhaps a few more.
@@ -154,7 +217,7 @@ public struct ClusterView: Sendable {
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
-      regroup(from: old, to: object, bytes, key)
+      indexContent(from: old, to: object, bytes, key)
       admission.follow(key, object)
       if key.kind == .customResourceDefinition { types.follow(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
@@ -235,16 +298,18 @@ public struct ClusterView: Sendable {
     indexes.podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
   }
 
-  private mutating func regroup(
+  private mutating func indexContent(
     from old: StoredObject?, to new: StoredObject?, _ bytes: Bytes, _ key: ObjectKey
   ) {
-    guard groupsStorage else { return }
-    for group in old.map({ StorageGroup.all(of: $0, at: key) }) ?? [] {
-      Self.remove(bytes, from: &indexes.byStorageGroup, group)
+    if hasLabelIndex(key.kind) { indexes.byLabel.update(key, from: old, to: new) }
+    if hasSelectorIndex(key.kind) { indexes.bySelector.update(key, from: old, to: new) }
+    guard isFullyIndexed || key.kind == .service else { return }
+    for group in old.map({ ObjectGroup.all(of: $0, at: key) }) ?? [] {
+      Self.remove(bytes, from: &indexes.byGroup, group)
     }
     guard let new else { return }
-    for group in StorageGroup.all(of: new, at: key) {
-      indexes.byStorageGroup[group, default: SortedObjects()].put(new, bytes)
+    for group in ObjectGroup.all(of: new, at: key) {
+      indexes.byGroup[group, default: SortedObjects()].put(new, bytes)
     }
   }
 
@@ -255,7 +320,7 @@ public struct ClusterView: Sendable {
     byCollection[key.collection]?.remove(bytes)
     switch key {
     case .object(let key):
-      regroup(from: old, to: nil, bytes, key)
+      indexContent(from: old, to: nil, bytes, key)
       admission.follow(key, nil)
       if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
       let ties = old.ties
@@ -294,46 +359,7 @@ private struct Indexes: Sendable {
   var podsByNode: [String: SortedObjects] = [:]
   var entriesByNode: [String: SortedObjects] = [:]
   var uncontrolledByKind: [Kind: SortedObjects] = [:]
-  var byStorageGroup: [StorageGroup: SortedObjects] = [:]
-}
-
-/// Objects in the order of their keys.
-private struct SortedObjects: Sendable {
-  private(set) var items: [StoredObject] = []
-  private var keys: [Bytes] = []
-
-  /// `key`: the object's, which its maker has at hand.
-  mutating func put(_ object: StoredObject, _ key: Bytes) {
-    let place = place(of: key)
-    if place < keys.count, keys[place] == key {
-      items[place] = object
-    } else {
-      items.insert(object, at: place)
-      keys.insert(key, at: place)
-    }
-  }
-
-  mutating func remove(_ key: Bytes) {
-    let place = place(of: key)
-    guard place < keys.count, keys[place] == key else { return }
-    items.remove(at: place)
-    keys.remove(at: place)
-  }
-
-  /// Those whose key begins so. No key holds the byte 0xFF, since keys are UTF-8.
-  func range(below prefix: Bytes) -> ArraySlice<StoredObject> {
-    items[place(of: prefix)..<place(of: Bytes(prefix.array + [0xFF]))]
-  }
-
-  /// The first place whose key is not below this one.
-  private func place(of key: Bytes) -> Int {
-    if let last = keys.last, last < key { return keys.count }
-    var low = 0
-    var high = keys.count
-    while low < high {
-      let middle = (low + high) / 2
-      if keys[middle] < key { low = middle + 1 } else { high = middle }
-    }
-    return low
-  }
+  var byGroup: [ObjectGroup: SortedObjects] = [:]
+  var byLabel = ObjectsByLabel()
+  var bySelector = ObjectsBySelector()
 }

@@ -12,7 +12,7 @@ import ReconcilerRuntimeCore
 ///
 /// Nobody sees the view before it is whole. A list that is begun anew fills another one.
 struct FirstList: Sendable {
-  private(set) var view = ClusterView(groupsStorage: false)
+  private(set) var view = ClusterView(isFullyIndexed: false)
   private(set) var changes: [ObjectChange] = []
   private(set) var unreadable: [UnreadableKey] = []
   /// Pages are numbered on through all lists that a server begins, so that a late page of an

@@ -32,7 +32,7 @@ struct ObjectCache: Sendable {
     var changeBytesMax = 32 << 20
   }
 
-  private(set) var view = ClusterView(groupsStorage: false)
+  private(set) var view = ClusterView(isFullyIndexed: false)
   private(set) var window: ChangeWindow
   var labels = LabelIndex()
   private(set) var unreadable = UnreadableKeys()

@@ -51,7 +51,7 @@ struct ScaleTarget {
   }
 
   func pods(in view: ClusterView) -> [StoredObject] {
-    view.objects(.pod, in: namespace).filter { selector.matches($0.meta.labels) }
+    view.objects(.pod, in: namespace, matching: selector)
   }
 
   /// Returns the autoscalers that go by one of these pods. More than one would fight each other.

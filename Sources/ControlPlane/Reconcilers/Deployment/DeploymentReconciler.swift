@@ -32,7 +32,8 @@ public struct DeploymentReconciler: WorkloadController {
     if key == Rollout.steeringSwitch {
       return view.objects(.deployment).filter { RolloutOptions(of: $0).isSteered }
     }
-    let readers = view.objects(.deployment, in: key.namespace).filter { deployment in
+    let following = view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
+    let readers = following.filter { deployment in
       RolloutOptions(of: deployment).rollsOnChange
         && ConfigurationPins.sources(of: deployment.json["spec"]?["template"] ?? .null)
           .contains(.init(kind: key.kind, name: key.name))

@@ -24,7 +24,7 @@ public struct RestartOnChange: Reconciler {
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let new, let key = new.objectKey else { return [] }
     if key.kind == .deployment { return Self.sources(of: new).isEmpty ? [] : [.object(key)] }
-    return view.objects(.deployment, in: key.namespace)
+    return view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
       .filter { Self.sources(of: $0).contains(key) }.map { .key($0.key) }
   }
 

@@ -85,9 +85,9 @@ struct Rollout {
 
   /// Pods of ReplicaSets that are gone, until they go too.
   private var strays: Int64 {
-    let count = view.objects(.pod, in: key.namespace).count { pod in
+    let count = view.objects(.pod, in: key.namespace, matching: spec.selector).count { pod in
       guard let controller = pod.meta.controller, controller.kind == Kind.replicaSet.name,
-        pod.isActivePod, spec.selector.matches(pod.meta.labels)
+        pod.isActivePod
       else { return false }
       return view.object(uid: controller.uid) == nil
     }

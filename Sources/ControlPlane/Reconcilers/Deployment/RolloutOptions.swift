@@ -1,5 +1,5 @@
 import Objects
-import Registry
+import ReconcilerKit
 
 /// The additions to Kubernetes' rollouts that a Deployment asks for by its annotations.
 struct RolloutOptions {

@@ -33,7 +33,7 @@ public struct DisruptionReconciler: Reconciler {
       else { return [] }
       return view.objects(kind).flatMap { keys(old: nil, new: $0, in: view) }
     }
-    guard !view.objects(.podDisruptionBudget, in: key.namespace).isEmpty else { return [] }
+    guard view.count(of: .podDisruptionBudget, in: key.namespace) > 0 else { return [] }
     let isSame = old?.meta.uid == new?.meta.uid && old?.meta.controller == new?.meta.controller
     var pods: [StoredObject] = []
     if key.kind == .pod {

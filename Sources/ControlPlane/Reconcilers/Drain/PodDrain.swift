@@ -27,7 +27,7 @@ struct PodDrain {
 
   var isProxied: Bool { !listings.isEmpty && !proxies.isEmpty }
 
-  var asksProxies: Bool { view.objects(.node).count <= Self.acknowledgingNodesMax }
+  var asksProxies: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
 
   /// Tells whether the records of all its Services know that it ends.
   ///
@@ -57,9 +57,9 @@ struct PodDrain {
     let addresses = ServicePods.addresses(of: pod).compactMap { IPAddress($0) }
     guard !addresses.isEmpty else { return [] }
     var listings: [(service: ServiceName, address: IPAddress)] = []
-    for service in view.objects(.service, in: pod.meta.namespace) {
-      guard let pods = ServicePods(service), pods.selects(pod.meta.labels),
-        !pods.publishesNotReady, !service.meta.isBeingDeleted, !pods.ports(on: pod).isEmpty
+    for service in view.objects(.service, in: pod.meta.namespace, selecting: pod.meta.labels) {
+      guard let pods = ServicePods(service), !pods.publishesNotReady, !service.meta.isBeingDeleted,
+        !pods.ports(on: pod).isEmpty
       else { continue }
       let record = ServiceRecord(service.json)
       guard record.isProxied else { continue }

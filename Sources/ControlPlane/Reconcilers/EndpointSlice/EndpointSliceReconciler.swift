@@ -87,9 +87,10 @@ public struct EndpointSliceReconciler: Reconciler {
   private static func slices(
     of service: StoredObject, in view: ClusterView
   ) -> [StoredObject] {
-    view.objects(.endpointSlice, in: service.objectKey?.namespace).filter {
-      $0.meta.labels[serviceLabel] == service.meta.name && !$0.meta.isBeingDeleted
-    }
+    guard let key = service.objectKey else { return [] }
+    let selector = LabelSelector(matchLabels: [serviceLabel: key.name])
+    return view.objects(.endpointSlice, in: key.namespace, matching: selector)
+      .filter { !$0.meta.isBeingDeleted }
   }
 
   /// The endpoints by the ports that they have.

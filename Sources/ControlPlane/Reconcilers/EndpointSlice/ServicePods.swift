@@ -10,7 +10,7 @@ struct ServicePods {
   let service: StoredObject
   let key: ObjectKey
   private let spec: JSONObject
-  private let selector: [(name: String, value: String)]
+  private let selector: LabelSelector
 
   static let headlessLabel = "service.kubernetes.io/headless"
 
@@ -19,10 +19,8 @@ struct ServicePods {
     guard let key = service.objectKey, key.kind == .service,
       let spec = service.json["spec"]?.object, spec["type"]?.string != "ExternalName"
     else { return nil }
-    selector = (spec["selector"]?.object?.members ?? []).compactMap { member in
-      member.value.string.map { (member.name, $0) }
-    }
-    guard !selector.isEmpty else { return nil }
+    selector = service.selector
+    guard !selector.isNothing else { return nil }
     self.service = service
     self.key = key
     self.spec = spec
@@ -38,15 +36,10 @@ struct ServicePods {
     return families.isEmpty ? ["IPv4"] : families
   }
 
-  func selects(_ labels: [String: String]) -> Bool {
-    selector.allSatisfy { labels[$0.name] == $0.value }
-  }
-
-  /// The pods that it selects, which have an address and have not ended, by name.
+  /// Returns the selected pods that have an address and have not ended, sorted by name.
   func pods(in view: ClusterView) -> [StoredObject] {
-    view.objects(.pod, in: key.namespace).filter { pod in
-      guard selects(pod.meta.labels), let facts = pod.pod, !facts.hasEnded else { return false }
-      return !Self.addresses(of: pod).isEmpty
+    view.objects(.pod, in: key.namespace, matching: selector).filter {
+      $0.pod?.hasEnded == false && !Self.addresses(of: $0).isEmpty
     }
   }
 
@@ -136,11 +129,12 @@ struct ServicePods {
   ) -> [WorkKey] {
     guard let pod = new ?? old, let namespace = pod.objectKey?.namespace else { return [] }
     if let old, let new, looksSame(old, new) { return [] }
-    return view.objects(.service, in: namespace).compactMap { object in
-      guard let service = ServicePods(object) else { return nil }
-      let isConcerned = [old, new].contains { $0.map { service.selects($0.meta.labels) } ?? false }
-      return isConcerned ? .key(object.key) : nil
-    }
+    // A pod without an address is no endpoint.
+    let versions = [old, new].compactMap(\.self).filter { !addresses(of: $0).isEmpty }
+    var labels = versions.map(\.meta.labels)
+    if labels.count == 2, labels[0] == labels[1] { labels.removeLast() }
+    return labels.flatMap { view.objects(.service, in: namespace, selecting: $0) }
+      .map { .key($0.key) }
   }
 
   private static func looksSame(_ old: StoredObject, _ new: StoredObject) -> Bool {

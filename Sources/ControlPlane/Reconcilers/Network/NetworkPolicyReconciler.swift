@@ -27,14 +27,14 @@ public struct NetworkPolicyReconciler: Reconciler {
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
     if Self.mayChangeLack(from: old, to: new) {
-      return view.objects(.networkPolicy).isEmpty ? [] : [.everything]
+      return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
     }
     guard let key = Self.key(of: object) else { return [] }
     if key.isPolicy { return [.everything] }
     if view[.policy(key)] != nil || Self.hasPublishedPolicy(in: view) {
       return [.key(.policy(key))]
     }
-    return view.objects(.networkPolicy).isEmpty ? [] : [.everything]
+    return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
@@ -91,7 +91,7 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   private static func value(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
-    if view.objects(.networkPolicy).isEmpty, view.unreadableObjects(.networkPolicy).isEmpty {
+    if view.count(of: .networkPolicy) == 0, view.unreadableObjects(.networkPolicy).isEmpty {
       return nil
     }
     var value = JSONObject()

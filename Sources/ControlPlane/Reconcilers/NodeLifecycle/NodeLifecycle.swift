@@ -112,7 +112,7 @@ public struct NodeLifecycle: Reconciler {
 
   /// Returns by how many hundredths of a node the silent ones are above that share.
   private static func excessOfSilence(_ view: ClusterView) -> Int {
-    view.silentNodes.count * 100 - view.objects(.node).count * disruptedPercent
+    view.silentNodes.count * 100 - view.count(of: .node) * disruptedPercent
   }
 
   // MARK: - Coming and going

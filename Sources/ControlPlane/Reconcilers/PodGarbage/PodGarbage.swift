@@ -39,7 +39,7 @@ public struct PodGarbage: Reconciler {
       } else if Self.isMarked(new) || Self.fencedNode(of: new, in: view) != nil {
         keys.append(.object(object))
       }
-      if facts.hasEnded, old?.pod?.hasEnded != true, view.objects(.pod).count > endedPodsMax {
+      if facts.hasEnded, old?.pod?.hasEnded != true, view.count(of: .pod) > endedPodsMax {
         keys.append(.everything)
       }
       return keys

@@ -27,10 +27,8 @@ struct ControllerRefManager {
       }
     }
     var adopted: [StoredObject] = []
-    for object in view.uncontrolled(kind, in: ownerKey.namespace)
-    where !object.meta.isBeingDeleted && selector.matches(object.meta.labels)
-      && isOfConcern(object)
-    {
+    for object in view.uncontrolled(kind, in: ownerKey.namespace, matching: selector)
+    where !object.meta.isBeingDeleted && isOfConcern(object) {
       adopted.append(object)
       // An owner that is being deleted meanwhile adopts nobody.
       steps.append(

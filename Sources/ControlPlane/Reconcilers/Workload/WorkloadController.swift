@@ -66,11 +66,10 @@ extension WorkloadController {
     return view[key]
   }
 
-  /// Returns the owners whose selector matches an object. This reads all owners of its namespace.
+  /// Returns the owners whose selector matches an object.
   func owners(selecting object: StoredObject, in view: ClusterView) -> [StoredObject] {
-    view.objects(kind, in: object.objectKey?.namespace).filter {
-      LabelSelector(ofWorkload: $0)?.matches(object.meta.labels) == true
-    }
+    view.objects(kind, in: object.objectKey?.namespace ?? "", selecting: object.meta.labels)
+      .filter { LabelSelector(ofWorkload: $0) != nil }
   }
 
   /// An object that nobody adopted is offered again only if that can end otherwise, so that the

@@ -114,49 +114,42 @@ struct ServiceAllocation {
 
   /// What is wrong with what it asks for; throws where nothing is left.
   mutating func fill(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
-    var others = Others()
-    let errors = try addresses(&others, &random)
+    let errors = try addresses(&random)
     guard errors.isEmpty else { return errors }
-    return try nodePorts(&others, &random)
+    return try nodePorts(&random)
   }
 
-  /// What all other Services of the view hold, read once and only when it is needed.
-  private struct Others {
-    var addresses: Set<String> = []
-    var ports: Set<Int64> = []
-    var areRead = false
+  // MARK: - Other Services
 
-    mutating func read(_ view: ClusterView, but key: ObjectKey) {
-      guard !areRead else { return }
-      areRead = true
-      for service in view.objects(.service) where service.objectKey != key {
-        let holdings = ServiceHoldings(service.json["spec"]?.object ?? JSONObject())
-        addresses.formUnion(holdings.addresses)
-        ports.formUnion(holdings.ports)
+  private func isAllocated(address: String) -> Bool {
+    isReserved(.allocation(.clusterAddress, name: address))
+      || [.servicesWithAddress(address), .servicesWithOtherAddresses].flatMap(holdings).contains {
+        $0.addresses.contains(address)
       }
-      for object in view.objects(in: .allocations) {
-        guard case .allocation(let pool, let name) = object.key, !Self.isOf(object, key) else {
-          continue
-        }
-        switch pool {
-        case .clusterAddress: addresses.insert(name)
-        case .nodePort: if let port = Int64(name) { ports.insert(port) }
-        case .cloudBalancer: break
-        }
-      }
-    }
+  }
 
-    private static func isOf(_ object: StoredObject, _ key: ObjectKey) -> Bool {
-      object.json["namespace"]?.string == key.namespace
-        && object.json["name"]?.string == key.name
+  private func isAllocated(port: Int64) -> Bool {
+    isReserved(.allocation(.nodePort, name: String(port)))
+      || holdings(in: .servicesWithNodePort(port)).contains { $0.ports.contains(port) }
+  }
+
+  private func holdings(in group: ObjectGroup) -> [ServiceHoldings] {
+    view.members(of: group).filter { $0.objectKey != key }.map {
+      ServiceHoldings($0.json["spec"]?.object ?? JSONObject())
     }
+  }
+
+  /// Returns whether an allocation key exists and names another Service.
+  private func isReserved(_ allocation: StoreKey) -> Bool {
+    guard let holder = view[allocation]?.json else { return false }
+    return holder["namespace"]?.string != key.namespace || holder["name"]?.string != key.name
   }
 
   // MARK: - Addresses
 
   /// Checks the addresses that the Service asks for, and draws one for each further family.
   private mutating func addresses(
-    _ others: inout Others, _ random: inout PRNG
+    _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
     let read = ServiceSpec(spec)
     guard read.needsAddress, !read.isHeadless else { return [] }
@@ -167,12 +160,12 @@ struct ServiceAllocation {
         continue
       }
       if place >= addresses.count {
-        others.read(view, but: key)
-        guard let free = ServiceRanges.freeAddress(in: range, others.addresses, &random) else {
+        let free = ServiceRanges.freeAddress(in: range, &random) { isAllocated(address: $0) }
+        guard let free else {
           throw .failed("Internal error occurred: failed to allocate a serviceIP: range is full")
         }
         addresses.append(free)
-      } else if let reason = refusal(of: addresses[place], in: range, &others) {
+      } else if let reason = refusal(of: addresses[place], in: range) {
         let detail = "failed to allocate IP \(addresses[place]): \(reason)"
         return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
       }
@@ -183,21 +176,20 @@ struct ServiceAllocation {
   }
 
   /// Says why an address that the Service asks for is not to be had.
-  private func refusal(of text: String, in range: IPRange, _ others: inout Others) -> String? {
+  private func refusal(of text: String, in range: IPRange) -> String? {
     let address = IPAddress(literal: text)
     if let address, held.addresses.contains(address.description) { return nil }
     guard let address, range.offers(address) else {
       return "the provided IP (\(text)) is not in the valid range. "
         + "The range of valid IPs is \(range)"
     }
-    others.read(view, but: key)
-    return others.addresses.contains(address.description) ? "provided IP is already allocated" : nil
+    return isAllocated(address: address.description) ? "provided IP is already allocated" : nil
   }
 
   // MARK: - Ports
 
   private mutating func nodePorts(
-    _ others: inout Others, _ random: inout PRNG
+    _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
     let read = ServiceSpec(spec)
     var errors: [FieldError] = []
@@ -220,12 +212,12 @@ struct ServiceAllocation {
       if let asked = port["nodePort"]?.int64, asked != 0 {
         let isTaken = (isFirst || asked != shared[number]) && !taken.insert(asked).inserted
         let reason =
-          isNew && isTaken ? "provided port is already allocated" : refusal(of: asked, &others)
+          isNew && isTaken ? "provided port is already allocated" : refusal(of: asked)
         guard let reason else { continue }
         errors.append(.invalidSpec("ports[\(place)].nodePort", String(asked), reason))
       } else if read.needsNodePorts, var object = port.object {
         var given = shared[number]
-        if given == nil { given = try freePort(&own, &others, &random) }
+        if given == nil { given = try freePort(&own, &random) }
         if isNew { shared[number] = given }
         object["nodePort"] = given.map { .number($0) }
         ports[place] = .object(object)
@@ -234,31 +226,30 @@ struct ServiceAllocation {
     if ports != read.ports { spec["ports"] = .array(ports) }
     guard read.needsHealthPort else { return errors }
     if let number = spec["healthCheckNodePort"]?.int64, number != 0 {
-      if let reason = refusal(of: number, &others) {
+      if let reason = refusal(of: number) {
         errors.append(.invalidSpec("healthCheckNodePort", String(number), reason))
       }
     } else {
-      spec["healthCheckNodePort"] = .number(try freePort(&own, &others, &random))
+      spec["healthCheckNodePort"] = .number(try freePort(&own, &random))
     }
     return errors
   }
 
   /// Why a port that the Service asks for is not to be had.
-  private func refusal(of port: Int64, _ others: inout Others) -> String? {
+  private func refusal(of port: Int64) -> String? {
     if held.ports.contains(port) { return nil }
     guard ranges.nodePorts.contains(port) else {
       let range = "\(ranges.nodePorts.lowerBound)-\(ranges.nodePorts.upperBound)"
       return "provided port is not in the valid range. The range of valid ports is \(range)"
     }
-    others.read(view, but: key)
-    return others.ports.contains(port) ? "provided port is already allocated" : nil
+    return isAllocated(port: port) ? "provided port is already allocated" : nil
   }
 
   private func freePort(
-    _ own: inout Set<Int64>, _ others: inout Others, _ random: inout PRNG
+    _ own: inout Set<Int64>, _ random: inout PRNG
   ) throws(Rejection) -> Int64 {
-    others.read(view, but: key)
-    guard let port = ranges.freePort(others.ports.union(own), &random) else {
+    let port = ranges.freePort(&random) { own.contains($0) || isAllocated(port: $0) }
+    guard let port else {
       throw .failed("Internal error occurred: failed to allocate a nodePort: range is full")
     }
     own.insert(port)

@@ -50,22 +50,23 @@ public struct ServiceRanges: Equatable, Sendable {
   /// A free address; nil where all are taken. The first part of the range is for those who choose
   /// an address themselves, and is drawn from last (KEP-3070). The first and the tenth address are
   /// never drawn.
-  static func freeAddress(in range: IPRange, _ taken: Set<String>, _ random: inout PRNG) -> String?
-  {
+  static func freeAddress(
+    in range: IPRange, _ random: inout PRNG, isAllocated: (String) -> Bool
+  ) -> String? {
     func text(_ place: Int) -> String { range.first.advanced(by: UInt128(place + 1)).description }
     let count = Int(min(range.serviceAddressCount, drawnAddressesMax))
     let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
     return freePlace(count, reserved: offset, &random) {
-      $0 != 0 && $0 != 9 && !taken.contains(text($0))
+      $0 != 0 && $0 != 9 && !isAllocated(text($0))
     }.map(text)
   }
 
   /// A free port, drawn in the same way (KEP-3668).
-  func freePort(_ taken: Set<Int64>, _ random: inout PRNG) -> Int64? {
+  func freePort(_ random: inout PRNG, isAllocated: (Int64) -> Bool) -> Int64? {
     let offset = nodePorts.count < 16 ? 0 : min(max(16, nodePorts.count / 32), 128)
     let first = nodePorts.lowerBound
     return Self.freePlace(nodePorts.count, reserved: offset, &random) {
-      !taken.contains(first + Int64($0))
+      !isAllocated(first + Int64($0))
     }.map { first + Int64($0) }
   }
 

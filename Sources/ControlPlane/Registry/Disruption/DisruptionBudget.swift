@@ -23,9 +23,10 @@ public struct DisruptionBudget: Sendable {
   /// Finds the budgets that select any of these pods, which are of one namespace.
   public static func covering(_ pods: [StoredObject], in view: ClusterView) -> [DisruptionBudget] {
     guard let namespace = pods.first?.objectKey?.namespace else { return [] }
-    return view.objects(.podDisruptionBudget, in: namespace).map(Self.init).filter { budget in
-      pods.contains { budget.selector.matches($0.meta.labels) }
+    let budgets = Set(pods.map(\.meta.labels)).flatMap {
+      view.objects(.podDisruptionBudget, in: namespace, selecting: $0)
     }
+    return Set(budgets).sorted { $0.meta.name < $1.meta.name }.map(Self.init)
   }
 
   public static func isHealthy(_ pod: StoredObject) -> Bool {
@@ -33,7 +34,7 @@ public struct DisruptionBudget: Sendable {
   }
 
   public func pods(in view: ClusterView) -> [StoredObject] {
-    view.objects(.pod, in: stored.meta.namespace).filter { selector.matches($0.meta.labels) }
+    view.objects(.pod, in: stored.meta.namespace, matching: selector)
   }
 
   public var update: Intent {

@@ -20,7 +20,7 @@ public struct VolumeBinder: Reconciler {
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    func members(_ group: StorageGroup) -> [WorkKey] {
+    func members(_ group: ObjectGroup) -> [WorkKey] {
       view.members(of: group).map { .key($0.key) }
     }
     switch key.kind {

@@ -1,0 +1,31 @@
+import Objects
+
+/// An index of object names by label. It changes only when an object's labels do.
+struct ObjectsByLabel: Sendable {
+  private var names: [LabelTerm: Set<String>] = [:]
+
+  /// The kinds that reconcilers select by label.
+  static func covers(_ kind: Kind) -> Bool { kind == .pod || kind == .endpointSlice }
+
+  mutating func update(_ key: ObjectKey, from old: StoredObject?, to new: StoredObject?) {
+    let (before, after) = (old?.meta.labels ?? [:], new?.meta.labels ?? [:])
+    for (name, value) in before where after[name] != value {
+      let term = LabelTerm(name, value, on: key.kind, in: key.namespace)
+      names[term]?.remove(key.name)
+      if names[term]?.isEmpty == true { names[term] = nil }
+    }
+    for (name, value) in after where before[name] != value {
+      names[LabelTerm(name, value, on: key.kind, in: key.namespace), default: []].insert(key.name)
+    }
+  }
+
+  /// Returns the names of the objects that meet the selector's most selective requirement, or nil
+  /// if no requirement names a value.
+  func candidates(for selector: LabelSelector, _ kind: Kind, in namespace: String) -> [String]? {
+    let choices = selector.requiredValues.map { name, values in
+      values.compactMap { names[LabelTerm(name, $0, on: kind, in: namespace)] }
+    }
+    func size(_ sets: [Set<String>]) -> Int { sets.reduce(0) { $0 + $1.count } }
+    return choices.min { size($0) < size($1) }.map { Array($0.joined()) }
+  }
+}

@@ -1,0 +1,115 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Testing
+
+@testable import Reconcilers
+
+/// All reconcilers run on a namespace with N applications, and with ten times as many. The cost of
+/// one change is counted, not timed, so a scan of a collection fails on any machine.
+@Suite struct `The cost of a change does not grow with the namespace` {
+  private struct Cluster {
+    var story = NodeStory(ReconcilerTable.controllerManager() + ReconcilerTable.scheduler())
+
+    /// The number of nodes grows with the applications, as in a real cluster.
+    init(applications: Int) throws {
+      for node in 0..<applications / 10 {
+        story.speak("n\(node)", nodeReport().setting(["expandsServiceLinks"], true))
+      }
+      try story.create(podObject("bare"))
+      for number in 0..<applications { try deploy("app-\(number)") }
+    }
+
+    mutating func deploy(_ name: String) throws {
+      let labels: JSONValue = ["chart": "server", "instance": .string(name)]
+      let selector: JSONValue = ["matchLabels": labels]
+      let pod: JSONValue = [
+        "containers": [["name": "c", "image": "a:1"]],
+        "volumes": [["name": "settings", "configMap": ["name": .string(name)]]],
+      ]
+      let template: JSONValue = ["metadata": ["labels": labels], "spec": pod]
+      try create(.configMap, name, ["data": ["a": "1"]])
+      try create(.service, name, ["spec": ["selector": labels, "ports": [["port": 80]]]])
+      try create(.podDisruptionBudget, name, ["spec": ["selector": selector, "minAvailable": 1]])
+      try create(.deployment, name, ["spec": ["selector": selector, "template": template]])
+      run()
+    }
+
+    mutating func create(_ kind: Kind, _ name: String, _ content: JSONValue) throws {
+      let json = content.setting(["metadata"], ["name": .string(name), "namespace": "default"])
+      try story.user(.create(kind, json.object ?? JSONObject()))
+    }
+
+    mutating func edit(_ kind: Kind, _ name: String, _ path: [String], _ value: JSONValue) throws {
+      let old = try #require(story.view[ObjectKey(kind, namespace: "default", name: name)])
+      let new = JSONValue.object(old.json).setting(path, value)
+      try story.user(.update(from: old, to: new.object ?? JSONObject()))
+      run()
+    }
+
+    mutating func delete(_ kind: Kind, _ name: String) throws {
+      let old = try #require(story.view[ObjectKey(kind, namespace: "default", name: name)])
+      try story.user(.delete(old, DeleteOptions()))
+      run()
+    }
+
+    /// Settles the reconcilers, and acts as the nodes: they start new pods and stop deleted ones.
+    mutating func run() {
+      repeat {
+        story.settle()
+        for intent in story.committed.flatMap(\.intents) {
+          guard case .put(.desiredPod(let node, let uid), let pod, _) = intent,
+            let desired = story.view[.desiredPod(node: node, uid: uid)]
+          else { continue }
+          let runs = pod["metadata"]?["deletionTimestamp"] == nil
+          let address = JSONValue.string(
+            "10.0.\(story.revision / 250 % 250).\(story.revision % 250)")
+          let report = podReport(
+            runs ? "Running" : "Succeeded", ready: runs ? "True" : "False",
+            revision: desired.modRevision, running: runs,
+            more: ["podIP": address, "podIPs": [["ip": address]]])
+          story.put(.actualPod(node: node, uid: uid), report)
+        }
+      } while !story.committed.isEmpty
+    }
+
+    func readyEndpoints(of name: String) -> Int {
+      story.view[ObjectKey(.endpoints, namespace: "default", name: name)]?
+        .json["subsets"]?[0]?["addresses"]?.array?.count ?? 0
+    }
+  }
+
+  /// Returns the objects visited and the bytes written by each kind of change.
+  private func costs(applications: Int) throws -> [(change: String, cost: NodeStory.Cost)] {
+    var cluster = try Cluster(applications: applications)
+    var costs: [(change: String, cost: NodeStory.Cost)] = []
+    // The order of plans is random, so each change is repeated to even that out.
+    let names = (0..<5).map { "new-\($0)" }
+    func measure(_ change: String, endpoints: Int, _ body: (inout Cluster, String) throws -> Void)
+      throws
+    {
+      _ = cluster.story.takeCost()
+      for name in names { try body(&cluster, name) }
+      costs.append((change, cluster.story.takeCost()))
+      #expect(names.allSatisfy { cluster.readyEndpoints(of: $0) == endpoints }, "\(change)")
+    }
+    try measure("deploy", endpoints: 1) { try $0.deploy($1) }
+    try measure("scale", endpoints: 3) { try $0.edit(.deployment, $1, ["spec", "replicas"], 3) }
+    try measure("configure", endpoints: 3) { try $0.edit(.configMap, $1, ["data", "a"], "2") }
+    try measure("roll out", endpoints: 3) {
+      try $0.edit(.deployment, $1, ["spec", "template", "metadata", "annotations"], ["v": "2"])
+    }
+    try measure("delete", endpoints: 0) { try $0.delete(.deployment, $1) }
+    #expect(cluster.story.rejections.isEmpty)
+    return costs
+  }
+
+  @Test func `in objects visited and bytes written`() throws {
+    for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
+      #expect(small.cost.writtenBytes > 0)
+      #expect(large.cost.visits * 10 <= small.cost.visits * 13, "\(small) \(large)")
+      #expect(large.cost.writtenBytes * 10 <= small.cost.writtenBytes * 13, "\(small) \(large)")
+    }
+  }
+}
