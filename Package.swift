@@ -164,8 +164,8 @@ let table = [
   Row(
     "NodeAgentCore", "DataPlane", .pure,
     [
-      "Base", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "PodHistory",
-      "ImageStoreCore", "NodeNetworkCore",
+      "Base", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel",
+      "PodHistory", "ImageStoreCore", "NodeNetworkCore",
     ]),
   Row(
     "NodeAgent", "DataPlane", .shell,

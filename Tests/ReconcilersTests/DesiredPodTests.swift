@@ -41,6 +41,26 @@ import Testing
     #expect(told("services", &story) == linked)
   }
 
+  @Test func `many Services become a wildcard, unless the agent is of an earlier release`() {
+    var story = NodeStory([Dispatcher()])
+    let spec: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 80]]]
+    let current = nodeReport().replacing("expandsServiceLinks", true)
+    story.put(.actualNode("n1"), current)
+    for number in 1...16 { story.put(object("Service", "s\(number)", spec)) }
+    story.put(podObject("few", node: "n1"))
+    #expect(told("services", of: "few", &story)?.object?.count == 16)
+    story.put(object("Service", "s17", spec))
+    story.put(podObject("p", node: "n1"))
+    #expect(told("services", &story) == ["*": true])
+
+    story.put(.actualNode("n1"), nodeReport())
+    story.put(podObject("q", node: "n1"))
+    for pod in ["p", "q"] { #expect(told("services", of: pod, &story)?.object?.count == 17) }
+    story.put(.actualNode("n1"), current)
+    story.lookAtAll()
+    #expect(told("services", &story)?["s17"] == ["10.96.0.7", [80, "TCP"]])
+  }
+
   @Test func `the class process is made, and its handler is told for good`() throws {
     var story = NodeStory([Dispatcher()])
     story.put(podObject("p", node: "n1", spec: ["runtimeClassName": "process"]))

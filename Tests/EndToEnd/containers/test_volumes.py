@@ -330,6 +330,15 @@ class Configuration(Case):
         self.assert_prints("linked", f"tcp://10.96.0.1:443 {address} 5432")
         self.assert_prints("unlinked", "tcp://10.96.0.1:443")
 
+    def test_the_node_adds_the_variables_of_a_namespace_with_many_services(self):
+        for number in range(20):
+            service = self.create(api_object("Service", f"many-{number}", spec={"ports": [{"port": 80}]}))
+            self.addCleanup(self.delete, f"many-{number}", "services")
+        created = self.create(pod("many", "echo $(env | grep -c 'MANY.*_SERVICE_HOST') $MANY_19_PORT $KUBERNETES_PORT"))
+        self.assert_prints("many", f"20 tcp://{service['spec']['clusterIP']}:80 tcp://10.96.0.1:443")
+        key = f"/nodes/{self.get('many')['spec']['nodeName']}/desired/pods/{created['metadata']['uid']}"
+        self.assertNotIn("many-19", self.cluster.keelson("store", "get", key).stdout)
+
     def test_the_class_process_runs_a_program_of_the_host(self):
         self.create(pod("process", f"ls -d {self.host}", runtimeClassName="process"))
         self.assert_prints("process", str(self.host))

@@ -1,4 +1,5 @@
 import JSON
+import NetworkModel
 import Objects
 import ReconcilerKit
 import Registry
@@ -7,7 +8,7 @@ import Registry
 /// needs of objects that it may not read:
 ///
 ///     node            the Node's labels, for a pod that chooses its nodes
-///     services        the Services that its variables name
+///     services        the Services that its variables name; see `ServiceLinks`
 ///     runtimeHandler  the handler of its RuntimeClass
 ///     podSecurity     the level that its namespace enforces, which rules out a host process
 ///     claims          by claim: the volume that it is bound to, or why it cannot be used
@@ -45,7 +46,7 @@ struct DesiredPod {
     value["metadata"] = metadata
     value["spec"] = pod.json["spec"]
     value["node"] = told == nil ? nodeLabels() : told?["node"]
-    value["services"] = told == nil ? services : told?["services"]
+    value[ServiceLinks.member] = services(told: told)
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
     value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
@@ -114,22 +115,30 @@ struct DesiredPod {
 
   // MARK: - Services
 
-  /// Every pod carries these, so they are terse: `{"web": ["10.96.0.7", [80, "TCP", "http"]]}`.
-  private var services: JSONValue? {
+  private func services(told: JSONObject?) -> JSONValue? {
+    let canExpand = view[.actualNode(node.name)].map(Self.expandsServiceLinks) == true
+    // A wildcard is replaced if the node's agent has been downgraded.
+    if let told, canExpand || told[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
+      return told[ServiceLinks.member]
+    }
+    var links = JSONObject()
     var all = view[ObjectKey(.service, namespace: "default", name: "kubernetes")].map { [$0] } ?? []
     if pod.json["spec"]?["enableServiceLinks"]?.bool ?? true {
-      all += view.objects(.service, in: pod.meta.namespace)
-    }
-    var told = JSONObject()
-    for service in all {
-      let spec = service.json["spec"]
-      guard let address = spec?["clusterIP"], address != "", address != "None" else { continue }
-      let ports = (spec?["ports"]?.array ?? []).map { port in
-        JSONValue.array([port["port"], port["protocol"] ?? "TCP", port["name"]].compactMap(\.self))
+      if canExpand, view.count(of: .service, in: pod.meta.namespace) > ServiceLinks.listedMax {
+        links[ServiceLinks.wildcard] = true
+      } else {
+        all += view.objects(.service, in: pod.meta.namespace)
       }
-      told[service.meta.name] = .array([address] + ports)
     }
-    return told.isEmpty ? nil : .object(told)
+    for service in all {
+      guard let entry = ServiceLinks.entry(ServiceRecord(service.json)) else { continue }
+      links[service.meta.name] = entry
+    }
+    return links.isEmpty ? nil : .object(links)
+  }
+
+  static func expandsServiceLinks(_ report: StoredObject) -> Bool {
+    report.json[ServiceLinks.capability] == true
   }
 
   // MARK: - Claims

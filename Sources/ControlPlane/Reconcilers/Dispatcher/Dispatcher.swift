@@ -39,7 +39,12 @@ public struct Dispatcher: Reconciler {
     case .desiredPod(let node, let uid):
       keys = [object.key] + Grants(node: node, view: view).keys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
-    case .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
+    case .actualNode(let node):
+      guard let old, let new, DesiredPod.expandsServiceLinks(old),
+        !DesiredPod.expandsServiceLinks(new)
+      else { break }
+      keys = view.pods(onNode: node).compactMap(Self.place)
+    case .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
       .actualVolume, .record,
       .drain:

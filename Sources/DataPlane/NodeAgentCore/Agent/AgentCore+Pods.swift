@@ -12,17 +12,18 @@ extension AgentCore {
   /// The key of a pod was written at `revision`.
   mutating func desire(_ uid: String, revision: Int64, value: Bytes, _ turn: inout Turn) {
     if let known = pods[uid]?.newest, known.revision == revision, !known.isGone { return }
-    want(uid, DesiredPodFile(revision: revision, value: value), &turn)
+    expandServiceLinks(of: uid, DesiredPodFile(revision: revision, value: value), &turn)
   }
 
   /// The key of a pod is gone.
   mutating func release(_ uid: String, _ turn: inout Turn) {
+    stopAwaitingServices(uid, &turn)
     guard var desired = pods[uid]?.newest, !desired.isGone else { return }
     desired.isGone = true
     want(uid, desired, &turn)
   }
 
-  private mutating func want(_ uid: String, _ desired: DesiredPodFile, _ turn: inout Turn) {
+  mutating func want(_ uid: String, _ desired: DesiredPodFile, _ turn: inout Turn) {
     if pods[uid] == nil { pods[uid] = AgentPod(uid: uid) }
     pods[uid]?.unkept = desired
     keep(uid, &turn)

@@ -64,6 +64,7 @@ extension AgentCore {
         answered(write, answer, &turn)
       } else {
         sourceAnswered(id, answer, &turn)
+        servicesAnswered(id, answer, &turn)
       }
     }
   }
@@ -214,7 +215,10 @@ extension AgentCore {
   mutating func delivered(
     _ id: StoreWatchID, _ delivery: StoreDelivery, _ turn: inout Turn
   ) {
-    guard session.informer?.watch == id else { return sourceDelivered(id, delivery, &turn) }
+    guard session.informer?.watch == id else {
+      sourceDelivered(id, delivery, &turn)
+      return servicesDelivered(id, delivery, &turn)
+    }
     goOn(session.informer?.take(delivery, now: turn.now, random: &random), &turn)
   }
 
@@ -244,7 +248,7 @@ extension AgentCore {
 
   private mutating func listed(_ found: [KeyValue], _ turn: inout Turn) {
     firstContact = .made
-    var missing = Set(pods.keys.filter { !StaticPod.isStatic($0) })
+    var missing = Set(pods.keys.filter { !StaticPod.isStatic($0) } + podsAwaitingServices)
     var reported: [KeyValue] = []
     for entry in found {
       if let uid = NodeKeys.uid(of: entry.key, below: keys.desiredPods) {

@@ -147,6 +147,8 @@ public struct AgentCore: Core, Sendable {
   var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
+  /// By namespace.
+  var services: [String: ServiceWatch] = [:]
   var starts: StartQueue
   var volumes = DesiredVolumes()
   var reports = ReportQueue()
@@ -238,10 +240,12 @@ public struct AgentCore: Core, Sendable {
     for uid in questions.filter({ $0.value <= now }).keys.sorted() { ask(uid, &turn) }
     sessionTick(&turn)
     sourcesTick(&turn)
+    servicesTick(&turn)
   }
 
   private mutating func wake(_ turn: inout Turn) {
     var times = session.dueTimes + sources.values.compactMap(\.informer.nextDue)
+    times += services.values.compactMap(\.informer.nextDue)
     if session.canWrite, reports.writesUnderWay < configuration.writesMax,
       let due = reports.nextDue
     {

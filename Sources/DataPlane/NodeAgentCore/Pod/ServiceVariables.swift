@@ -1,9 +1,8 @@
 import JSON
+import NetworkModel
 
 /// The variables by which a container finds Services without DNS, those of Docker's links included.
-///
-/// The dispatcher tells each Service as its address, followed by number, protocol and name of each
-/// port: `"services": {"kubernetes": ["10.96.0.1", [443, "TCP", "https"]]}`.
+/// `ServiceLinks` describes their source.
 enum ServiceVariables {
   private struct Port {
     let number: Int64
@@ -12,7 +11,8 @@ enum ServiceVariables {
   }
 
   static func of(_ desired: JSONValue) -> [EnvironmentVariable] {
-    (desired["services"]?.object?.members ?? []).flatMap { service -> [EnvironmentVariable] in
+    (desired[ServiceLinks.member]?.object?.members ?? []).flatMap {
+      service -> [EnvironmentVariable] in
       guard let address = service.value[0]?.string else { return [] }
       let ports = (service.value.array ?? []).compactMap { port -> Port? in
         guard let number = port[0]?.int64, let transport = port[1]?.string else { return nil }

@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import NetworkModel
 
 /// What stands under `/nodes/<node>/actual/node`: a core/v1 Node's status, and what this runtime
 /// cannot isolate.
@@ -135,6 +136,7 @@ public struct NodeReport: Hashable, Sendable {
       "apiVersion": "v1", "kind": "Node",
       "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
       "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
+      ServiceLinks.capability: true,
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .array(isolation.keptLimits.map { .string($0) }),

@@ -27,6 +27,8 @@ public struct ServiceRecord: Hashable, Sendable {
   public var creationSeconds: UInt64 = 0
   /// Without weights all endpoints are equally likely.
   public var weights: TrafficWeights?
+  /// Whether the Service has two cluster IPs, and `spec.clusterIP` is the IPv6 one.
+  public var prefersIPv6 = false
 
   public enum TrafficPolicy: UInt8, Sendable {
     case cluster = 0
@@ -65,6 +67,7 @@ extension ServiceRecord {
     }
     let given = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
     clusterIPs = IPFamily.allCases.compactMap { given.first(of: $0) }
+    prefersIPv6 = clusterIPs.count == 2 && given.first?.family == .v6
     externalAddresses = spec.list("externalIPs").compactMap(\.address)
     if spec["type"] == "LoadBalancer" { takeBalancer(of: service) }
     externalAddresses.sort { $0.family < $1.family }
@@ -134,6 +137,7 @@ extension ServiceRecord: RecordField {
     sourceRanges = try reader.read()
     healthCheckPort = try reader.read()
     if reader.hasMore { weights = try reader.read() }
+    if reader.hasMore { prefersIPv6 = try reader.read() }
   }
 
   func write(to writer: inout RecordWriter) {
@@ -157,7 +161,8 @@ extension ServiceRecord: RecordField {
     writer.write(restrictedAddresses)
     writer.write(sourceRanges)
     writer.write(healthCheckPort)
-    if weights != nil { writer.write(weights) }
+    if weights != nil || prefersIPv6 { writer.write(weights) }
+    if prefersIPv6 { writer.write(prefersIPv6) }
   }
 }
 

@@ -1,0 +1,63 @@
+import Base
+import EtcdAPI
+import Informers
+import JSON
+import NetworkModel
+import Objects
+
+/// The node's copy of the Services of one namespace, for the pods whose Service links have a
+/// wildcard.
+struct ServiceWatch: Sendable {
+  /// A desired pod that is not stored on the node yet.
+  struct WaitingPod: Sendable {
+    let revision: Int64
+    let json: JSONObject
+    /// The revision that the copy must have reached for this pod.
+    let needs: Int64
+  }
+
+  var informer: Informer
+  /// The read that the informer has requested.
+  var listing: StoreCallID?
+  /// By uid.
+  var waiting: [String: WaitingPod] = [:]
+  /// The uids of the pods that keep the watch open for their successors.
+  var users: Set<String> = []
+  private var entries: [String: JSONValue] = [:]
+
+  init(namespace: String) {
+    informer = Informer(ServiceLinks.prefix(of: namespace))
+  }
+
+  mutating func replaceAll(with records: [KeyValue]) {
+    entries = [:]
+    for record in records { update(record.key, to: record.value) }
+  }
+
+  /// A record that cannot be decoded counts as absent.
+  mutating func update(_ key: Bytes, to value: Bytes?) {
+    guard case .service(let service)? = NetworkKey(key) else { return }
+    entries[service.name] = nil
+    guard let value,
+      case .service(_, let record?)? = try? NetworkChange(key: .service(service), value: value)
+    else { return }
+    entries[service.name] = ServiceLinks.entry(record)
+  }
+
+  /// Removes the pods for which the copy is current, and returns them with their Services listed.
+  mutating func takeExpanded() -> [(uid: String, file: DesiredPodFile)] {
+    guard informer.isListed else { return [] }
+    let ready = waiting.filter { $0.value.needs <= informer.revision }.sorted { $0.key < $1.key }
+    return ready.map { uid, pod in
+      waiting[uid] = nil
+      var json = pod.json
+      json.edit(ServiceLinks.member) { links in
+        links[ServiceLinks.wildcard] = nil
+        for name in entries.keys.sorted() { links[name] = entries[name] }
+      }
+      return (
+        uid, DesiredPodFile(revision: pod.revision, value: Bytes(JSONValue.object(json).text()))
+      )
+    }
+  }
+}

@@ -1,0 +1,35 @@
+public import Base
+public import JSON
+
+/// The member `services` of a desired pod, from which the node makes Service environment variables:
+///
+///     {"web": ["10.96.0.7", [80, "TCP", "http"]], "*": true}
+///
+/// Each Service has its address, and then the number, protocol and name of each port. In a namespace
+/// with many Services, the wildcard replaces them, and the node adds them from `/network/services/`.
+/// The wildcard is inside the member because released dispatchers keep only the members they know.
+public enum ServiceLinks {
+  public static let member = "services"
+  public static let wildcard = "*"
+  /// The member of a node's report that says that its agent expands the wildcard.
+  public static let capability = "expandsServiceLinks"
+  /// A desired pod lists the Services of its namespace if there are at most this many.
+  public static let listedMax = 16
+
+  /// Returns the key prefix of the Service records of a namespace.
+  public static func prefix(of namespace: String) -> Bytes {
+    Bytes("/network/services/\(namespace)/")
+  }
+
+  /// Returns the entry of a Service, or nil if it has no cluster IP.
+  public static func entry(_ service: ServiceRecord) -> JSONValue? {
+    guard let address = service.prefersIPv6 ? service.clusterIPs.last : service.clusterIPs.first
+    else { return nil }
+    let ports = service.ports.map { port -> JSONValue in
+      let name: [JSONValue] = port.name.isEmpty ? [] : [.string(port.name)]
+      return .array(
+        [.number(JSONNumber(Int64(port.number))), .string(port.transport.description)] + name)
+    }
+    return .array([.string(address.description)] + ports)
+  }
+}
