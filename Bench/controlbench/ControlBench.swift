@@ -8,8 +8,8 @@ import Benchmark
 // times stand the recorded ones of Kubernetes 1.33 with raised client limits on a machine of two
 // cores; they were not measured by this program.
 //
-// Then each further kind of workload gets a fresh cluster with an API server. For the same
-// measurements of Kubernetes, run Tests/EndToEnd/workloads/measure.py.
+// Then each further kind of workload gets a fresh cluster with an API server. To compare
+// Keelson with Kubernetes in one run, use Bench/costbench/run.
 //
 // `--parts planner,scale` measures the scheduler instead, by itself and in a large cluster.
 

@@ -15,7 +15,7 @@ enum Workload: String, CaseIterable, Sendable {
   }
 }
 
-/// The manifests of the workloads. Tests/EndToEnd/workloads/measure.py gives Kubernetes the same.
+/// The manifests of the workloads.
 enum WorkloadManifests {
   static func statefulSet(replicas: Int) -> String {
     controller("StatefulSet", spec: #""replicas":\#(replicas),"podManagementPolicy":"Parallel","#)

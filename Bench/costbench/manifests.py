@@ -28,8 +28,8 @@ def container(name: str, role: str, **fields: object) -> dict:
 
 def template(name: str, version: int = 1) -> dict:
     """Returns a pod template of about 4 kB, with an init container and two containers."""
-    settings = ("DATABASE_HOST DATABASE_NAME DATABASE_USER CACHE_HOST QUEUE_HOST PUBLIC_URL LOG_PREFIX "
-                "TRACING_SERVICE_NAME STORAGE_BUCKET SESSION_COOKIE").split()
+    settings = ["DATABASE_HOST", "DATABASE_NAME", "DATABASE_USER", "CACHE_HOST", "QUEUE_HOST", "PUBLIC_URL",
+                "LOG_PREFIX", "TRACING_SERVICE_NAME", "STORAGE_BUCKET", "SESSION_COOKIE"]
     variables: list[dict] = [{"name": key, "value": f"{name}-{key.lower()}"} for key in settings]
     variables += [{"name": key, "valueFrom": {"fieldRef": {"fieldPath": path}}}
                   for key, path in {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}.items()]
