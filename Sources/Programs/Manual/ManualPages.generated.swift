@@ -1838,8 +1838,9 @@ keelson up --discard-log-from=wal/0000000000000001.wal:2560
 
 When you start a member with `--discard-log-from`, all writes after the given log position are lost. The member moves
 the damaged log to a directory named `before-discard-TIMESTAMP`. It also increases the store's revision by one billion,
-which forces clients to relist. If the cluster had other members and all of them are lost, add `--force-new-cluster` to
-the same command.
+which forces clients to relist. If a multi-host cluster had other members and all of them are lost, add
+`--force-new-cluster` to the same command. If a single host has several members and all their logs are damaged, restore a
+backup.
 
 ## Limits
 
@@ -1885,7 +1886,7 @@ a lease and is deleted when that lease expires.
 
 | Key | Value | Written by | Read by |
 |---|---|---|---|
-| `/nodes/<node>/desired/pods/<uid>` | A pod that the node must run, with its Services, PVCs, runtime handler, owner and namespace UID | `dispatcher` | Node agent |
+| `/nodes/<node>/desired/pods/<uid>` | A pod that the node must run, with up to 16 Services, its PVCs, runtime handler, owner and namespace UID | `dispatcher` | Node agent |
 | `/nodes/<node>/grants<key>` | Permission for the node to read `<key>`, such as a Secret; the value lists the node's pods that use it | `dispatcher` | The store, to authorize the node |
 | `/nodes/<node>/actual/pods/<uid>` | The status of a pod on the node; for a static pod, also its manifest | Node agent | `pod-status`, `mirror-pods` |
 | `/nodes/<node>/desired/volumes/<name>` | A request to create, keep or delete a local volume; removing this key does not delete the data | `local-provisioner` | Node agent |
@@ -2781,7 +2782,8 @@ pod and roll it back on failure. See `keelson help rollouts`.
 
 Containers get `KUBERNETES_SERVICE_HOST` and the related variables for the `kubernetes` Service. They also get variables
 for each Service that existed in their namespace when the pod was assigned to its node. `enableServiceLinks: false` disables
-these additional variables.
+these additional variables. If the namespace has more than 16 Services, the node reads them itself when it receives the
+pod, and can miss a Service that was created moments earlier or while no controller manager was running.
 
 ## Mount options
 
@@ -7233,7 +7235,7 @@ before the host rejoins, the volume's reclaim policy determines whether the data
 add-on data, run `keelson reset --purge`, which also works after an earlier reset.
 
 If you run `keelson hosts remove` for a running host, that host stops its components and pods. `keelson up` cannot start
-a removed host again.
+a removed host again. The command warns about PersistentVolumes whose data is on the host, and does not delete them.
 
 Both commands revoke the host's certificates. A removed control plane host still knows the CA private keys. For details,
 see `keelson help host-changes`.
@@ -7723,8 +7725,10 @@ replacements can use their names and addresses. Their PersistentVolumes are kept
 `keelson reset --force` on it, which keeps its volumes, and join it again under the same name.
 
 A majority of the old store members could return and run as a second cluster. The restored host therefore contacts the
-old store and control plane hosts on port 6444 every few seconds, and each of them stops when it has verified the restore.
-This does not reach hosts that joined after the backup, run version 0.1.6 or earlier, or use `--pki simple`. To stop the
+old store and control plane hosts on port 6444 every second, and each of them stops when it has verified the restore.
+Keep the old hosts off until you reset them, because a write that they accept before they stop is not in the restored
+cluster. An old cluster with one store member also refuses to start while the restored host has the API virtual IP.
+The requests do not reach hosts that joined after the backup, run version 0.1.6 or earlier, or use `--pki simple`. To stop the
 requests after the old hosts are destroyed, delete `run/replaced-servers.json` in the cluster directory.
 
 Existing kubeconfigs and service account tokens stay valid. The API virtual IP is kept if it is in the new host's
@@ -9212,26 +9216,18 @@ To measure JSON and authenticated requests, run
 Keelson stores values in memory-mapped files, so a value occupies RAM only while it is being read. With encryption at
 rest, however, a member keeps all values in RAM.
 
-## Controllers compared with Kubernetes
+## Control plane compared with Kubernetes
 
-Both systems run with three store members and simulated nodes. Kubernetes 1.34.3 runs on etcd 3.4.16, without client rate
-limits. `DIR` is a directory that contains the etcd and Kubernetes server binaries.
+`Bench/costbench/run` starts Keelson and Kubernetes in turn, each with three store members and simulated nodes. It sends
+both the same requests, with pod templates of 4 kB, and reads the results back. `--help` describes the workloads.
 
 ```sh
-swift run -c release controlbench
-python3 Tests/EndToEnd/workloads/measure.py DIR
+micromamba create -y -p .build/kubernetes -c conda-forge kubernetes-server=1.34 etcd
+Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100 --runs 1
 ```
 
-CPU time covers the store and the control plane, but not the nodes.
-
-| Workload | Keelson, seconds | Kubernetes, seconds | Keelson, CPU seconds | Kubernetes, CPU seconds |
-|---|---|---|---|---|
-| A parallel StatefulSet with 100 pods becomes ready | 0.34 | 1.66 | 0.4 | 2.9 |
-| A DaemonSet on 1,000 nodes becomes ready | 3.01 | 14.41 | 4.4 | 24.7 |
-| 1,000 Jobs complete | 6.86 | 56.38 | 10.5 | 99.3 |
-
-After the 1,000 Jobs, the total RSS of the store and the control plane is 339 MiB for Keelson and 1,105 MiB for
-Kubernetes.
+CPU time and memory cover the store and the control plane, but not the nodes. Keelson runs a standby scheduler and
+controller manager, and uses TLS for the store. Kubernetes does neither, and has no client rate limits.
 
 ## Scheduler and large clusters
 
@@ -11150,6 +11146,10 @@ followers.
 Starting a pod takes five store revisions: one each to create the Pod, bind it, copy it to the node's key prefix, write
 the node's status report, and update the Pod's status. Each write after the first is triggered by a watch event. A
 Kubernetes Event is written in the same transaction as the change that it describes.
+
+Reconcilers read a `ClusterView`, which indexes objects by owner, node, label and selector. `CostGrowthTests` counts the
+objects that one change visits and the bytes that it writes, and fails if these grow with the namespace. The parts that
+objects have in common, such as containers and managed fields, are held once as JSON text and parsed when first read.
 
 The scheduler caches data between scheduling runs. This cache, a `ViewIndex`, contains the pending pods and the total
 resource requests on each node. Pending pods with the same scheduling requirements wait in the same queue. `ViewIndex`
