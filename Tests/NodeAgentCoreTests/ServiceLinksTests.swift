@@ -1,6 +1,7 @@
 import Base
 import JSON
 import NetworkModel
+import Objects
 import Testing
 
 @testable import NodeAgentCore
