@@ -99,6 +99,7 @@ class WhileRunning(lab.Case):
         lab.until(lambda: all(text not in certificates(self.cluster, name) for name, text in known.items()),
                   lambda: self.cluster.keelson("certs", check=False).stdout, seconds)
 
+    @lab.slow(40)
     def test_no_request_fails(self):
         self.create(lab.pod("talker", "echo hello; exec sleep 3600"))
         self.wait_log("talker", "hello")

@@ -206,6 +206,7 @@ class Unpacking(lab.Case):
     def test_tar_entries(self):
         self.compare({name: self.push(name, [layer]) for name, layer in single_layer_shapes().items()})
 
+    @lab.slow(35)
     def test_layers(self):
         self.compare({name: self.push(name, layers) for name, layers in layered_shapes().items()})
 
