@@ -107,7 +107,7 @@ import Testing
 
   @Test func `in objects visited and bytes written`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
-      #expect(small.cost.writtenBytes > 0)
+      #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))
       #expect(large.cost.visits * 10 <= small.cost.visits * 13, "\(small) \(large)")
       #expect(large.cost.writtenBytes * 10 <= small.cost.writtenBytes * 13, "\(small) \(large)")
     }

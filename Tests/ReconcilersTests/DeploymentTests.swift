@@ -203,7 +203,8 @@ import Testing
     #expect(TemplateHash.areAlike(template("v1"), labelled))
     #expect(!TemplateHash.areAlike(template("v1"), template("v2")))
     // An empty object may say something: a volume of the kind emptyDir.
-    #expect(!TemplateHash.areAlike(["v": ["emptyDir": [:]]], ["v": [:]]))
+    let emptyDir: JSONValue = ["spec": ["volumes": [["name": "v", "emptyDir": [:]]]]]
+    #expect(!TemplateHash.areAlike(emptyDir, ["spec": ["volumes": [["name": "v"]]]]))
   }
 
   /// A view may be older than its pods: one that has become ready since is missed.
