@@ -5,9 +5,9 @@ public import JSON
 ///
 ///     {"web": ["10.96.0.7", [80, "TCP", "http"]], "*": true}
 ///
-/// Each Service has its address, and then the number, protocol and name of each port. In a namespace
-/// with many Services, the wildcard replaces them, and the node adds them from `/network/services/`.
-/// The wildcard is inside the member because released dispatchers keep only the members they know.
+/// Each Service has its address, and then the number, protocol and name of each port. The wildcard
+/// replaces the Services of a namespace that has many; the node adds them from `/network/`. It is
+/// inside the member because released dispatchers keep only the members that they know.
 public enum ServiceLinks {
   public static let member = "services"
   public static let wildcard = "*"

@@ -4,8 +4,8 @@ import Informers
 import JSON
 import NetworkModel
 
-/// Expands the wildcard in a new pod's Service links before the pod is stored on the node. The stored
-/// pod lists every Service, so its containers can restart without the store, and under any release.
+/// Expands the wildcard in a new pod's Service links before the node stores the pod. The stored pod
+/// lists every Service, so its containers can restart without the store, and under any release.
 extension AgentCore {
   /// Accepts a desired pod, at once or when the Services of its namespace have been read.
   mutating func expandServiceLinks(of uid: String, _ desired: DesiredPodFile, _ turn: inout Turn) {
