@@ -121,7 +121,8 @@ import Testing
       #expect(try NetworkChange(key: record.key, value: Bytes(value)) == record)
       // A later release writes the empty fields too, and its own behind them.
       #expect(
-        try NetworkChange(key: record.key, value: Bytes(value + [0, 0, 0, 0, 0, 0, 42])) == record)
+        try NetworkChange(key: record.key, value: Bytes(value + [0, 0, 0, 0, 0, 0, 0, 42]))
+          == record)
     }
     for key in ["", "nodes", "nodes/", "nodes/a/", "nodes/a/b", "services//b", "drains/a"] {
       #expect(NetworkKey(Bytes("/network/" + key)) == nil)
