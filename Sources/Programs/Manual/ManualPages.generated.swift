@@ -9167,7 +9167,8 @@ swift build -c release --product keelson
 swift run -c release storebench --members 3 --clients 128 --rounds 1
 ```
 
-**Hardware.** All timings are from Keelson 0.1.5 on one virtual machine with two AMD EPYC cores (family 25, model 1),
+**Hardware.** Unless a section says otherwise, timings are from
+Keelson 0.1.5 on one virtual machine with two AMD EPYC cores (family 25, model 1),
 23 GiB of memory, an ext4 disk and Debian 12. Each result is from a single run. The machine shares its host with other
 machines, so ratios are more reliable than absolute times. Servers and load generators share the two cores.
 
@@ -9223,11 +9224,20 @@ both the same requests, with pod templates of 4 kB, and reads the results back. 
 
 ```sh
 micromamba create -y -p .build/kubernetes -c conda-forge kubernetes-server=1.34 etcd
-Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100 --runs 1
+Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100 --runs 1 services jobs rollouts deployment
 ```
 
 CPU time and memory cover the store and the control plane, but not the nodes. Keelson runs a standby scheduler and
 controller manager, and uses TLS for the store. Kubernetes does neither, and has no client rate limits.
+
+Each cell shows Keelson 0.1.7, then Kubernetes 1.34, for 100 pods on two Intel Xeon cores at 2 GHz.
+
+| Workload | CPU milliseconds per pod | Peak PSS in MiB | Seconds |
+|---|---|---|---|
+| A Service and a Deployment for each pod | 53 / 233 | 215 / 773 | 3.4 / 12.8 |
+| Jobs of one pod | 33 / 183 | 180 / 751 | 2.2 / 10.1 |
+| Rolling updates of 20 Deployments | 58 / 298 | 205 / 889 | 3.9 / 16.1 |
+| One Deployment behind a Service | 15 / 66 | 140 / 670 | 1.0 / 3.7 |
 
 ## Scheduler and large clusters
 
