@@ -129,7 +129,7 @@ struct ServicePods {
   ) -> [WorkKey] {
     guard let pod = new ?? old, let namespace = pod.objectKey?.namespace else { return [] }
     if let old, let new, looksSame(old, new) { return [] }
-    // A pod without an address is no endpoint.
+    // A pod without an IP address cannot be an endpoint.
     let versions = [old, new].compactMap(\.self).filter { !addresses(of: $0).isEmpty }
     var labels = versions.map(\.meta.labels)
     if labels.count == 2, labels[0] == labels[1] { labels.removeLast() }
