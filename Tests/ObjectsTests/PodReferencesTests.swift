@@ -40,7 +40,7 @@ import Testing
         ],
       ],
     ]
-    let references = PodReferences(of: try #require(pod.object))
+    let references = PodReferences(of: CoreV1.Pod(value: pod))
     #expect(references.secrets == ["pull", "s1", "s2", "s3", "s4", "s5", "s6", "s7"])
     #expect(references.configMaps == ["m1", "m2", "m3", "m4"])
     #expect(references.claims == ["data", "p-h"])

@@ -1,3 +1,9 @@
+public import Objects
+
+extension Deferred: Equatable where Value: Equatable {
+  public static func == (left: Deferred, right: Deferred) -> Bool { left.value == right.value }
+}
+
 /// Tells whether two objects hold equal values in all their fields, or are both absent. A field
 /// that cannot be compared counts as different.
 func haveSameFields<Facts: AnyObject>(_ left: Facts?, _ right: Facts?) -> Bool {

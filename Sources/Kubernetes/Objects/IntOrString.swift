@@ -2,7 +2,7 @@ public import JSON
 
 /// A whole number or a text (apimachinery intstr.IntOrString): a port or its name, a count or a
 /// percentage.
-public enum IntOrString: Equatable, Sendable {
+public enum IntOrString: Hashable, Sendable {
   case int(Int32)
   case string(String)
 

@@ -22,18 +22,18 @@ public final class ObjectMeta: Sendable {
 
   /// Reads `metadata`; a field of another type than its own counts as absent.
   public init(of object: JSONObject) {
-    let meta = object["metadata"]
-    name = meta?["name"]?.string ?? ""
-    namespace = meta?["namespace"]?.string ?? ""
-    uid = meta?["uid"]?.string ?? ""
-    generation = meta?["generation"]?.int64 ?? 0
-    labels = Self.texts(meta?["labels"])
-    annotations = Self.texts(meta?["annotations"])
-    owners = (meta?["ownerReferences"]?.array ?? []).compactMap(OwnerReference.init)
-    finalizers = (meta?["finalizers"]?.array ?? []).compactMap(\.string)
-    creationTime = meta?["creationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:))
-    deletionTime = meta?["deletionTimestamp"]?.string.flatMap(WallTime.init(rfc3339:))
-    deletionGraceSeconds = meta?["deletionGracePeriodSeconds"]?.int64
+    let meta = Common.Object(object).metadata
+    name = meta.name
+    namespace = meta.namespace
+    uid = meta.uid
+    generation = meta.generation
+    labels = meta.labels.dictionary
+    annotations = meta.annotations.dictionary
+    owners = meta.ownerReferences.compactMap(OwnerReference.init)
+    finalizers = meta.finalizers
+    creationTime = meta.creationTimestamp
+    deletionTime = meta.deletionTimestamp
+    deletionGraceSeconds = meta.deletionGracePeriodSeconds
   }
 
   public var isBeingDeleted: Bool { deletionTime != nil }
@@ -43,14 +43,6 @@ public final class ObjectMeta: Sendable {
 
   public func isControlled(by uid: String) -> Bool {
     owners.firstIndex(where: \.isController).map { owners[$0].uid == uid } ?? false
-  }
-
-  private static func texts(_ value: JSONValue?) -> [String: String] {
-    var texts: [String: String] = [:]
-    for member in value?.object?.members ?? [] {
-      if let text = member.value.string { texts[member.name] = text }
-    }
-    return texts
   }
 }
 
@@ -76,21 +68,19 @@ public struct OwnerReference: Equatable, Sendable {
     self.blocksOwnerDeletion = blocksOwnerDeletion
   }
 
-  /// Nil without a uid: then it names nobody.
-  public init?(_ json: JSONValue) {
-    guard let uid = json["uid"]?.string, !uid.isEmpty else { return nil }
+  /// Returns nil for a reference without a uid.
+  public init?(_ reference: MetaV1.OwnerReference) {
+    guard !reference.uid.isEmpty else { return nil }
     self.init(
-      apiVersion: json["apiVersion"]?.string ?? "", kind: json["kind"]?.string ?? "",
-      name: json["name"]?.string ?? "", uid: uid,
-      isController: json["controller"]?.bool ?? false,
-      blocksOwnerDeletion: json["blockOwnerDeletion"]?.bool ?? false)
+      apiVersion: reference.apiVersion, kind: reference.kind, name: reference.name,
+      uid: reference.uid, isController: reference.controller ?? false,
+      blocksOwnerDeletion: reference.blockOwnerDeletion ?? false)
   }
 
-  public var json: JSONValue {
-    [
-      "apiVersion": .string(apiVersion), "kind": .string(kind), "name": .string(name),
-      "uid": .string(uid), "controller": .bool(isController),
-      "blockOwnerDeletion": .bool(blocksOwnerDeletion),
-    ]
+  public var view: MetaV1.OwnerReference {
+    MetaV1.OwnerReference {
+      ($0.apiVersion, $0.kind, $0.name, $0.uid) = (apiVersion, kind, name, uid)
+      ($0.controller, $0.blockOwnerDeletion) = (isController, blocksOwnerDeletion)
+    }
   }
 }

@@ -41,7 +41,7 @@ public struct ObjectTies: Equatable, Sendable {
     uid = Self.value(text[Self.metadata, Self.uid])?.string ?? ""
     owners =
       Self.value(text[Self.metadata, Self.ownerReferences])?.array?
-      .compactMap(OwnerReference.init) ?? []
+      .compactMap { OwnerReference(.init(value: $0)) } ?? []
     node = isPod ? Self.value(text[Self.spec, Self.nodeName])?.string ?? "" : ""
     guard isPod, let job else { return }
     let phase = Self.value(text[Self.status, Self.phase])

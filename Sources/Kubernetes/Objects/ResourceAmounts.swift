@@ -1,5 +1,4 @@
 import Base
-public import JSON
 
 /// Amounts of the resources that pods ask for and nodes have. Sums that do not fit stop at the
 /// largest number: such a pod fits nowhere.
@@ -23,17 +22,15 @@ public struct ResourceAmounts: Hashable, Sendable {
 
   public init() {}
 
-  /// Reads a core/v1 ResourceList without `pods`; what is no quantity, or below zero, counts as
-  /// absent.
-  public init(_ list: JSONValue?) {
-    for member in list?.object?.members ?? [] {
-      guard let quantity = Quantity(json: member.value), !quantity.isNegative else { continue }
-      switch member.name {
+  /// Reads all resources but `pods`. Negative quantities are ignored.
+  public init(_ list: ResourceList) {
+    for (name, quantity) in list.entries where !quantity.isNegative {
+      switch name {
       case "cpu": cpuMilli = quantity.milliValue
       case "memory": memoryBytes = quantity.value
       case "ephemeral-storage": ephemeralStorageBytes = quantity.value
       case "pods": break
-      default: byName[member.name] = quantity.value
+      default: byName[name] = quantity.value
       }
     }
   }

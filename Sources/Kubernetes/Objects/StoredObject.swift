@@ -4,6 +4,8 @@ public import JSON
 /// One key and its value as an informer holds it: immutable, shared by all readers.
 public final class StoredObject: Sendable {
   public let key: StoreKey
+  /// `key.bytes`, which indexes compare often.
+  public let keyBytes: Bytes
   public let createRevision: Int64
   /// What a write that relies on this state compares.
   public let modRevision: Int64
@@ -26,7 +28,7 @@ public final class StoredObject: Sendable {
     value: Bytes? = nil, keepsTree: Bool = true
   ) {
     precondition(keepsTree || value != nil, "an object has its tree or its text")
-    self.key = key
+    (self.key, keyBytes) = (key, key.bytes)
     self.value = value
     self.createRevision = createRevision
     self.modRevision = modRevision
@@ -43,7 +45,7 @@ public final class StoredObject: Sendable {
     guard let text = UnreadText(value, at: key, keepsTree: keepsTree, sharing: subtrees) else {
       return nil
     }
-    self.key = key
+    (self.key, keyBytes) = (key, key.bytes)
     self.value = value
     self.createRevision = createRevision
     self.modRevision = modRevision

@@ -79,6 +79,11 @@ public struct LabelSelector: Hashable, Sendable {
     self.init(requirements)
   }
 
+  /// Reads a field of an object. An absent or invalid selector selects nothing.
+  public init(_ selector: MetaV1.LabelSelector?) {
+    self = (try? LabelSelector(json: selector?.value)) ?? .nothing
+  }
+
   /// Whether it selects nothing, whatever the labels.
   public var isNothing: Bool { requirements == nil }
   /// Whether it selects everything, because it asks for nothing.

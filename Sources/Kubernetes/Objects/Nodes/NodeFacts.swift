@@ -1,6 +1,6 @@
 public import JSON
 
-/// What reconcilers ask of a Node again and again, read once from its JSON.
+/// The fields of a Node that reconcilers read often, decoded once.
 public final class NodeFacts: Sendable {
   /// `spec.unschedulable`: the node is cordoned.
   public let isUnschedulable: Bool
@@ -13,15 +13,14 @@ public final class NodeFacts: Sendable {
   /// How many pods it takes.
   public let podsMax: Int64
 
-  public init(_ node: JSONObject) {
-    let spec = node["spec"]
-    isUnschedulable = spec?["unschedulable"]?.bool ?? false
-    taints = (spec?["taints"]?.array ?? []).compactMap(Taint.init)
-    let status = node["status"]
-    let ready = status?["conditions"]?.array?.first { $0["type"]?.string == "Ready" }
-    isReady = ready?["status"]?.string == "True"
-    let amounts = status?["allocatable"] ?? status?["capacity"]
+  public init(_ json: JSONObject) {
+    let node = CoreV1.Node(json)
+    isUnschedulable = node.spec.unschedulable
+    taints = node.spec.taints.compactMap(Taint.init)
+    let status = node.status
+    isReady = status.conditions.isTrue("Ready")
+    let amounts = status.allocatable.isEmpty ? status.capacity : status.allocatable
     allocatable = ResourceAmounts(amounts)
-    podsMax = Quantity(json: amounts?["pods"])?.value ?? 0
+    podsMax = amounts["pods"]?.value ?? 0
   }
 }

@@ -1,13 +1,11 @@
-public import JSON
-
 /// One term of a selector of nodes: all of it must match (core/v1 NodeSelectorTerm).
 public struct NodeTerm: Hashable, Sendable {
   private let labels: [Requirement]
   private let fields: [Requirement]
 
-  public init(_ json: JSONValue) {
-    labels = (json["matchExpressions"]?.array ?? []).map(Requirement.init)
-    fields = (json["matchFields"]?.array ?? []).map(Requirement.init)
+  public init(_ term: CoreV1.NodeSelectorTerm) {
+    labels = term.matchExpressions.map(Requirement.init)
+    fields = term.matchFields.map(Requirement.init)
   }
 
   /// A term without requirements matches no node; one that cannot be read matches none either.
@@ -40,10 +38,10 @@ extension NodeTerm {
       case less = "Lt"
     }
 
-    init(_ json: JSONValue) {
-      key = json["key"]?.string ?? ""
-      relation = json["operator"]?.string.flatMap(Relation.init(rawValue:))
-      values = (json["values"]?.array ?? []).compactMap(\.string)
+    init(_ requirement: CoreV1.NodeSelectorRequirement) {
+      key = requirement.key
+      relation = Relation(rawValue: requirement.operator)
+      values = requirement.values
     }
 
     func matches(_ text: String?) -> Bool {

@@ -1,5 +1,5 @@
 public import Base
-public import JSON
+import JSON
 
 /// Keeps pods that do not tolerate it away from a node (core/v1 Taint).
 public struct Taint: Hashable, Sendable {
@@ -24,23 +24,16 @@ public struct Taint: Hashable, Sendable {
     self.timeAdded = timeAdded
   }
 
-  /// Nil without a key or with an effect that Kubernetes does not have.
-  public init?(_ json: JSONValue) {
-    guard let key = json["key"]?.string, !key.isEmpty,
-      let effect = json["effect"]?.string.flatMap(Effect.init(rawValue:))
-    else { return nil }
-    self.init(
-      key: key, value: json["value"]?.string ?? "", effect: effect,
-      timeAdded: json["timeAdded"]?.string.flatMap(WallTime.init(rfc3339:)))
+  /// Returns nil for a taint without a key or with an unknown effect.
+  public init?(_ taint: CoreV1.Taint) {
+    guard !taint.key.isEmpty, let effect = Effect(rawValue: taint.effect) else { return nil }
+    self.init(key: taint.key, value: taint.value, effect: effect, timeAdded: taint.timeAdded)
   }
 
-  public var json: JSONValue {
-    var object = JSONObject()
-    object["key"] = .string(key)
-    if !value.isEmpty { object["value"] = .string(value) }
-    object["effect"] = .string(effect.rawValue)
-    if let timeAdded { object["timeAdded"] = .string(timeAdded.rfc3339) }
-    return .object(object)
+  public var view: CoreV1.Taint {
+    CoreV1.Taint {
+      ($0.key, $0.value, $0.effect, $0.timeAdded) = (key, value, effect.rawValue, timeAdded)
+    }
   }
 }
 
@@ -58,16 +51,15 @@ public struct Toleration: Equatable, Sendable {
   /// It names an operator or an effect that Kubernetes does not have: it tolerates nothing.
   private let isUnknown: Bool
 
-  public init(_ json: JSONValue) {
-    key = json["key"]?.string ?? ""
-    value = json["value"]?.string ?? ""
-    let relation = json["operator"]?.string ?? ""
-    onlyExists = relation == "Exists"
-    let effect = json["effect"]?.string ?? ""
-    self.effect = Taint.Effect(rawValue: effect)
-    seconds = json["tolerationSeconds"]?.int64
+  public init(_ toleration: CoreV1.Toleration) {
+    key = toleration.key
+    value = toleration.value
+    onlyExists = toleration.operator == "Exists"
+    effect = Taint.Effect(rawValue: toleration.effect)
+    seconds = toleration.tolerationSeconds
     isUnknown =
-      !["", "Equal", "Exists"].contains(relation) || (!effect.isEmpty && self.effect == nil)
+      !["", "Equal", "Exists"].contains(toleration.operator)
+      || (!toleration.effect.isEmpty && effect == nil)
   }
 
   public func tolerates(_ taint: Taint) -> Bool {
