@@ -40,7 +40,7 @@ import Testing
             OwnerReference(
               apiVersion: "apps/v1", kind: "ReplicaSet", name: "o", uid: uid,
               isController: random.chance(Ratio(1, in: 2))
-            ).json
+            ).view.value
           }),
       ],
       "spec": ["nodeName": .string(nodes[random.below(nodes.count)])],

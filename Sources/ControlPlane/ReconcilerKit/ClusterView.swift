@@ -29,7 +29,7 @@ public struct ClusterView: Sendable {
   public var unreadable: [StoreKey: StoredObject] = [:]
   /// The crash context of the process, and the reconciler that is reading the view.
   public var reader: (name: String, crashContext: CrashContext)?
-  /// Counts the objects that lookups return or examine, for tests of how cost grows.
+  /// Counts the objects that lookups return or examine, as a measure of a plan's cost.
   public var visitCount: Guarded<Int>?
 
   public init() {}
@@ -183,6 +183,31 @@ public struct ClusterView: Sendable {
     return visiting(indexes.byGroup[group]?.items[...])
   }
 
+  /// Returns up to `limit` members of a group that match, and looks at no more than it must.
+  public func first(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
+    -> [StoredObject]
+  {
+    precondition(isFullyIndexed, "the view does not have this group")
+    return first(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
+  }
+
+  /// Returns whether any object of a kind matches, and looks at no more than it must.
+  public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
+    !first(1, among: slice(of: kind, in: nil), where: matches).isEmpty
+  }
+
+  private func first(
+    _ limit: Int, among objects: ArraySlice<StoredObject>, where matches: (StoredObject) -> Bool
+  ) -> [StoredObject] {
+    var found: [StoredObject] = []
+    for object in objects {
+      guard found.count < limit else { break }
+      visit(1)
+      if matches(object) { found.append(object) }
+    }
+    return found
+  }
+
   /// The Events about objects of this name, and perhaps a few more.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
@@ -199,7 +224,7 @@ public struct ClusterView: Sendable {
   public func renewal(ofNode node: String) -> WallTime? {
     if let seen = renewals[node] { return seen }
     let lease = self[ObjectKey(.lease, namespace: Self.nodeLeases, name: node)]
-    return lease?.json["spec"]?["renewTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    return lease.flatMap { CoordinationV1.Lease($0).spec.renewTime }
   }
 
   /// The namespace in which every node has a Lease of its own name.
@@ -210,23 +235,24 @@ public struct ClusterView: Sendable {
   /// Takes a new or changed object; gives the one that it replaces. A change that moves the object
   /// in no index replaces it in its places. `time`: when it was seen; nil where nobody watches.
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
-    let bytes = object.key.bytes
+    let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)
     if let time { noteRenewal(object, replacing: old, at: time) }
-    byCollection[object.key.collection, default: SortedObjects()].put(object, bytes)
+    byCollection[object.key.collection, default: SortedObjects()].put(object)
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
-      indexContent(from: old, to: object, bytes, key)
+      indexLabels(from: old, to: object, key)
       admission.follow(key, object)
       if key.kind == .customResourceDefinition { types.follow(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
-      indexes.entriesByNode[node, default: SortedObjects()].put(object, bytes)
+      indexes.entriesByNode[node, default: SortedObjects()].put(object)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
+    indexGroups(from: old, to: object)
     noteSilence(after: object.key)
     return old
   }
@@ -252,8 +278,7 @@ public struct ClusterView: Sendable {
       return false
     }
     guard self[.actualNode(name)] == nil else { return true }
-    let conditions = node.json["status"]?["conditions"]?.array ?? []
-    return conditions.first { $0["type"] == "Ready" }?["status"] == "Unknown"
+    return CoreV1.Node(node).status.conditions["Ready"]?.status == "Unknown"
   }
 
   private mutating func noteRenewal(
@@ -276,11 +301,11 @@ public struct ClusterView: Sendable {
       for owner in owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
     }
     for owner in ties.owners {
-      indexes.byOwner[owner.uid, default: SortedObjects()].put(object, bytes)
+      indexes.byOwner[owner.uid, default: SortedObjects()].put(object)
     }
     if key.kind.isNamespaced {
       if !ties.isControlled {
-        indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object, bytes)
+        indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object)
       } else if before?.isControlled == false {
         indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
@@ -290,37 +315,42 @@ public struct ClusterView: Sendable {
       Self.remove(bytes, from: &indexes.podsByJob, job)
     }
     if let job = ties.attendingJob {
-      indexes.podsByJob[job, default: SortedObjects()].put(object, bytes)
+      indexes.podsByJob[job, default: SortedObjects()].put(object)
     }
     if let before, before.node != ties.node {
       Self.remove(bytes, from: &indexes.podsByNode, before.node)
     }
-    indexes.podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
+    indexes.podsByNode[ties.node, default: SortedObjects()].put(object)
   }
 
-  private mutating func indexContent(
-    from old: StoredObject?, to new: StoredObject?, _ bytes: Bytes, _ key: ObjectKey
+  private mutating func indexLabels(
+    from old: StoredObject?, to new: StoredObject?, _ key: ObjectKey
   ) {
     if hasLabelIndex(key.kind) { indexes.byLabel.update(key, from: old, to: new) }
     if hasSelectorIndex(key.kind) { indexes.bySelector.update(key, from: old, to: new) }
-    guard isFullyIndexed || key.kind == .service else { return }
-    for group in old.map({ ObjectGroup.all(of: $0, at: key) }) ?? [] {
-      Self.remove(bytes, from: &indexes.byGroup, group)
+  }
+
+  private mutating func indexGroups(from old: StoredObject?, to new: StoredObject?) {
+    guard isFullyIndexed || (new ?? old)?.objectKey?.kind == .service else { return }
+    if let old {
+      for group in ObjectGroup.all(of: old) {
+        Self.remove(old.keyBytes, from: &indexes.byGroup, group)
+      }
     }
     guard let new else { return }
-    for group in ObjectGroup.all(of: new, at: key) {
-      indexes.byGroup[group, default: SortedObjects()].put(new, bytes)
+    for group in ObjectGroup.all(of: new) {
+      indexes.byGroup[group, default: SortedObjects()].put(new)
     }
   }
 
   /// Forgets a key; gives what it held.
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
     guard let old = objects.removeValue(forKey: key) else { return nil }
-    let bytes = key.bytes
+    let bytes = old.keyBytes
     byCollection[key.collection]?.remove(bytes)
     switch key {
     case .object(let key):
-      indexContent(from: old, to: nil, bytes, key)
+      indexLabels(from: old, to: nil, key)
       admission.follow(key, nil)
       if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
       let ties = old.ties
@@ -339,6 +369,7 @@ public struct ClusterView: Sendable {
       Self.remove(bytes, from: &indexes.entriesByNode, node)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
+    indexGroups(from: old, to: nil)
     noteSilence(after: key)
     return old
   }

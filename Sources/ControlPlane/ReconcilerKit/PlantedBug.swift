@@ -20,6 +20,8 @@ public enum PlantedBug: String, PlantableBug {
   case slowNodeReplaced = "slow-node-replaced"
   /// A ReplicationController counts only its pods that are ready.
   case unreadyReplicasUncounted = "unready-replicas-uncounted"
+  /// A canary gets its pods without waiting for the weights of its Service.
+  case podsBeforeWeights = "pods-before-weights"
   /// A StatefulSet starts a pod before its predecessor is ready.
   case ordinalOutOfTurn = "ordinal-out-of-turn"
   /// A DaemonSet replaces pods without regard to `maxUnavailable`.

@@ -1,5 +1,5 @@
 import Base
-public import JSON
+import JSON
 public import Objects
 
 /// A set of objects that `ClusterView` indexes by a field of their content.
@@ -20,25 +20,51 @@ public enum ObjectGroup: Hashable, Sendable {
   case servicesWithOtherAddresses
   /// The Deployments of a namespace that react when their ConfigMaps or Secrets change.
   case deploymentsFollowingSources(namespace: String)
+  /// The Ingresses that name this Service or Secret.
+  case ingresses(naming: ObjectKey)
+  /// The HorizontalPodAutoscalers whose target, of any kind, has this name.
+  case autoscalers(namespace: String, target: String)
+  /// The grants of all nodes for objects of a namespace.
+  case grants(namespace: String)
+  /// The reports of all nodes' proxies.
+  case proxyReports
+  /// The reports of the node agents that do not enforce NetworkPolicies.
+  case reportsWithoutPolicies
 
   /// The claims without a `volumeName`.
   public static let unboundClaims = ObjectGroup.claims(naming: "")
 
   /// Returns the groups that an object belongs to.
-  static func all(of object: StoredObject, at key: ObjectKey) -> [ObjectGroup] {
+  static func all(of object: StoredObject) -> [ObjectGroup] {
+    switch object.key {
+    case .object(let key): return all(of: object, at: key)
+    case .actualNode: return object.enforcesNetworkPolicies ? [] : [.reportsWithoutPolicies]
+    case .actualProxy: return [.proxyReports]
+    case .grant(_, let source):
+      guard case .object(let key)? = StoreKey(source) else { return [] }
+      return [.grants(namespace: key.namespace)]
+    default: return []
+    }
+  }
+
+  private static func all(of object: StoredObject, at key: ObjectKey) -> [ObjectGroup] {
     switch key.kind {
     case .pod: return object.claimKeys.map(ObjectGroup.users)
     case .persistentVolumeClaim:
-      return [.claims(naming: object.json["spec"]?["volumeName"]?.string ?? "")]
+      return [.claims(naming: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
     case .persistentVolume:
-      guard let claim = object.json["spec"]?["claimRef"]?.object else { return [.freeVolumes] }
+      guard let claim = CoreV1.PersistentVolume(object).spec.claimRef else { return [.freeVolumes] }
       return ObjectKey(claim: claim).map { [.volumes(naming: $0)] } ?? []
-    case .service: return groups(ofService: object.json["spec"] ?? .null)
+    case .service: return groups(ofService: CoreV1.Service(object).spec)
     case .deployment:
       let follows = [RolloutAnnotation.rolloutOnChange, .restartOnChange].contains {
         object.meta[$0] == "true"
       }
       return follows ? [.deploymentsFollowingSources(namespace: key.namespace)] : []
+    case .ingress: return groups(ofIngress: NetworkingV1.Ingress(object).spec, in: key.namespace)
+    case .horizontalPodAutoscaler:
+      let target = AutoscalingV2.HorizontalPodAutoscaler(object).spec.scaleTargetRef
+      return [.autoscalers(namespace: key.namespace, target: target.name)]
     default: return []
     }
   }
@@ -46,23 +72,39 @@ public enum ObjectGroup: Hashable, Sendable {
   var isOfServices: Bool {
     switch self {
     case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses: true
-    case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources: false
+    case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources, .ingresses,
+      .autoscalers, .grants, .proxyReports, .reportsWithoutPolicies:
+      false
     }
   }
 
-  private static func groups(ofService spec: JSONValue) -> [ObjectGroup] {
-    let addresses = ([spec["clusterIP"] ?? .null] + (spec["clusterIPs"]?.array ?? []))
-      .compactMap(\.string).filter { $0 != "" && $0 != "None" }
-    let ports = (spec["ports"]?.array ?? []).map { $0["nodePort"] } + [spec["healthCheckNodePort"]]
+  private static func groups(ofIngress spec: NetworkingV1.IngressSpec, in namespace: String)
+    -> [ObjectGroup]
+  {
+    let backends =
+      spec.rules.flatMap { $0.http?.paths ?? [] }.map(\.backend) + [spec.defaultBackend ?? .empty]
+    let services = backends.compactMap(\.service).map {
+      ObjectKey(.service, namespace: namespace, name: $0.name)
+    }
+    let secrets = spec.tls.map { ObjectKey(.secret, namespace: namespace, name: $0.secretName) }
+    return Set(services + secrets).map(ObjectGroup.ingresses)
+  }
+
+  private static func groups(ofService spec: CoreV1.ServiceSpec) -> [ObjectGroup] {
+    let addresses = ([spec.clusterIP] + spec.clusterIPs).filter { $0 != "" && $0 != "None" }
+    let ports = spec.ports.map(\.nodePort) + [spec.healthCheckNodePort]
     let byAddress = addresses.map { text -> ObjectGroup in
       let isCanonical = IPAddress(text)?.description == text && !text.hasPrefix(bytes: "::ffff:")
       return isCanonical ? .servicesWithAddress(text) : .servicesWithOtherAddresses
     }
-    return byAddress + ports.compactMap { $0?.int64.map(ObjectGroup.servicesWithNodePort) }
+    return byAddress + ports.filter { $0 != 0 }.map(ObjectGroup.servicesWithNodePort)
   }
 }
 
 extension StoredObject {
+  /// Whether a node's report says that its agent enforces NetworkPolicies.
+  public var enforcesNetworkPolicies: Bool { json["isolation"]?["networkPolicies"] == true }
+
   /// The claims that a pod names, in the order of their names.
   public var claimKeys: [ObjectKey] {
     (pod?.claims ?? []).compactMap {
@@ -73,9 +115,9 @@ extension StoredObject {
 
 extension ObjectKey {
   /// Reads a reference to a claim. Returns nil where no claim can have that name.
-  public init?(claim reference: JSONObject) {
-    let (name, namespace) = (reference["name"]?.string, reference["namespace"]?.string)
-    guard let key = PodSources.key(.persistentVolumeClaim, name ?? "", in: namespace ?? "") else {
+  public init?(claim reference: CoreV1.ObjectReference) {
+    guard let key = PodSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
+    else {
       return nil
     }
     self = key

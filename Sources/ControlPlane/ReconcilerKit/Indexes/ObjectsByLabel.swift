@@ -5,7 +5,9 @@ struct ObjectsByLabel: Sendable {
   private var names: [LabelTerm: Set<String>] = [:]
 
   /// The kinds that reconcilers select by label.
-  static func covers(_ kind: Kind) -> Bool { kind == .pod || kind == .endpointSlice }
+  static func covers(_ kind: Kind) -> Bool {
+    kind == .pod || kind == .endpointSlice || kind == .replicaSet
+  }
 
   mutating func update(_ key: ObjectKey, from old: StoredObject?, to new: StoredObject?) {
     let (before, after) = (old?.meta.labels ?? [:], new?.meta.labels ?? [:])
