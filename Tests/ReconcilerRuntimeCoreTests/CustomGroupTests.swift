@@ -78,7 +78,7 @@ import Testing
     let owners = owner.map { kind, name -> JSONValue in
       let apiVersion = kind == "Widget" ? "e.example/v1" : "v1"
       return [
-        OwnerReference(apiVersion: apiVersion, kind: kind, name: name, uid: name).json
+        OwnerReference(apiVersion: apiVersion, kind: kind, name: name, uid: name).view.value
       ]
     }
     let isCustom = parts.count == 4

@@ -41,7 +41,7 @@ struct AutoscaledWorld {
   }
 
   var replicas: Int64 { world.truth[target]?.json["spec"]?["replicas"]?.int64 ?? -1 }
-  var conditions: Conditions { Conditions(world.truth[Self.key]?.json["status"]) }
+  var conditions: RawConditions { RawConditions(world.truth[Self.key]?.json["status"]) }
   var reasons: [String] { conditions.list.compactMap { $0["reason"]?.string } }
   var events: [String] {
     world.truth.objects(.event).compactMap { $0.json["reason"]?.string }.sorted()

@@ -32,6 +32,7 @@ import Testing
       try create(.configMap, name, ["data": ["a": "1"]])
       try create(.service, name, ["spec": ["selector": labels, "ports": [["port": 80]]]])
       try create(.podDisruptionBudget, name, ["spec": ["selector": selector, "minAvailable": 1]])
+      try create(.networkPolicy, name, ["spec": ["podSelector": selector]])
       try create(.deployment, name, ["spec": ["selector": selector, "template": template]])
       run()
     }
@@ -103,6 +104,34 @@ import Testing
     try measure("delete", endpoints: 0) { try $0.delete(.deployment, $1) }
     #expect(cluster.story.rejections.isEmpty)
     return costs
+  }
+
+  @Test func `for a free volume among pending claims`() throws {
+    let visits = try [20, 200].map { claims in
+      var cluster = try Cluster(applications: 0)
+      let spec: JSONValue = ["accessModes": ["ReadWriteOnce"], "storageClassName": "static"]
+      let size: JSONValue = ["storage": "1Gi"]
+      for number in 0..<claims {
+        try cluster.create(
+          .persistentVolumeClaim, "c\(number)",
+          ["spec": spec.setting(["resources"], ["requests": size])])
+      }
+      cluster.run()
+      _ = cluster.story.takeCost()
+      let volume: JSONValue = [
+        "metadata": ["name": "v"],
+        "spec": spec.setting(["capacity"], size).setting(["hostPath"], ["path": "/v"]),
+      ]
+      try cluster.story.user(.create(.persistentVolume, try #require(volume.object)))
+      cluster.run()
+      let visits = cluster.story.takeCost().visits
+      let phases = cluster.story.view.objects(.persistentVolumeClaim).map {
+        $0.json["status"]?["phase"]
+      }
+      #expect(phases.count { $0 == "Bound" } == 1)
+      return visits
+    }
+    #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
   @Test func `in objects visited and bytes written`() throws {

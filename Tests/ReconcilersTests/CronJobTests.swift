@@ -84,7 +84,7 @@ import Testing
   func makeByHand(_ name: String, in scene: inout BatchWorld) throws {
     let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)
     let meta: JSONValue = [
-      "name": .string(name), "namespace": "a", "ownerReferences": [owner.json],
+      "name": .string(name), "namespace": "a", "ownerReferences": [owner.view.value],
     ]
     scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
   }

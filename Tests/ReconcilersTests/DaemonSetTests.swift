@@ -30,7 +30,7 @@ import Testing
   }
 
   private func tainted(_ key: String, _ effect: Taint.Effect) -> JSONValue {
-    ["taints": [Taint(key: key, effect: effect).json]]
+    ["taints": [Taint(key: key, effect: effect).view.value]]
   }
 
   private func podSpec(_ spec: JSONValue) -> JSONValue { ["template": ["spec": spec]] }

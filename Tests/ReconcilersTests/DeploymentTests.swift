@@ -132,7 +132,7 @@ import Testing
   }
 
   func condition(_ plan: Plan, _ type: String) -> JSONValue? {
-    written(plan).map { Conditions($0) }?[type]
+    written(plan).map { RawConditions($0) }?[type]
   }
 
   func progressing(_ reason: String, _ status: String = "True", since: Int64 = 10) -> JSONValue {
@@ -198,13 +198,13 @@ import Testing
       TemplateHash.text(of: left, collisions: 0) == TemplateHash.text(of: right, collisions: 0))
     #expect(
       TemplateHash.text(of: left, collisions: 1) != TemplateHash.text(of: left, collisions: 0))
-    #expect(TemplateHash.areAlike(left, right))
+    #expect(areAlike(left, right))
     let labelled = template("v1").setting(["metadata", "labels", "pod-template-hash"], "x")
-    #expect(TemplateHash.areAlike(template("v1"), labelled))
-    #expect(!TemplateHash.areAlike(template("v1"), template("v2")))
+    #expect(areAlike(template("v1"), labelled))
+    #expect(!areAlike(template("v1"), template("v2")))
     // An empty object may say something: a volume of the kind emptyDir.
     let emptyDir: JSONValue = ["spec": ["volumes": [["name": "v", "emptyDir": [:]]]]]
-    #expect(!TemplateHash.areAlike(emptyDir, ["spec": ["volumes": [["name": "v"]]]]))
+    #expect(!areAlike(emptyDir, ["spec": ["volumes": [["name": "v"]]]]))
   }
 
   /// A view may be older than its pods: one that has become ready since is missed.
@@ -234,8 +234,8 @@ import Testing
       ]
     }
     let old = template(["resource": "limits.cpu"])
-    #expect(TemplateHash.areAlike(old, template(["resource": "limits.cpu", "divisor": "0"])))
-    #expect(!TemplateHash.areAlike(old, template(["resource": "limits.cpu", "divisor": "1"])))
+    #expect(areAlike(old, template(["resource": "limits.cpu", "divisor": "0"])))
+    #expect(!areAlike(old, template(["resource": "limits.cpu", "divisor": "1"])))
   }
 
   /// A changed spelling would replace every pod.
@@ -250,7 +250,7 @@ import Testing
       let resources: JSONValue = ["limits": ["memory": .string(amount)]]
       return ["spec": ["containers": [["name": "c", "image": "x", "resources": resources]]]]
     }
-    #expect(TemplateHash.areAlike(template(left), template(right)) == isAlike)
+    #expect(areAlike(template(left), template(right)) == isAlike)
   }
 
   @Test func `a name that is taken by chance raises collisionCount`() throws {
@@ -478,7 +478,7 @@ import Testing
         ["conditions"],
         .array(
           (progressing("ReplicaSetUpdated", since: since).array ?? [])
-            + [Conditions(status)["Available"] ?? .null]))
+            + [RawConditions(status)["Available"] ?? .null]))
       return plan([deployment(10, [(["status"], status)]), set])
     }
     #expect(at(100).steps == [])
@@ -511,4 +511,8 @@ import Testing
   func `a nonsense object is left alone`(path: [String], value: JSONValue?) {
     #expect(plan([deployment(3, [(path, value)])]) == .nothing)
   }
+}
+
+private func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
+  TemplateHash.areAlike(.init(value: left), .init(value: right))
 }

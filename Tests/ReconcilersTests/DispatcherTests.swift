@@ -52,7 +52,7 @@ import Testing
   @Test func `a pod's origin is told, but not again once an older version has removed it`() {
     let owner = OwnerReference(apiVersion: "batch/v1", kind: "Job", name: "sum", uid: "uid-sum")
     var story = NodeStory([dispatcher])
-    story.put(podObject("p", node: "n1", meta: ["ownerReferences": [owner.json]]))
+    story.put(podObject("p", node: "n1", meta: ["ownerReferences": [owner.view.value]]))
     story.settle()
     let told = story.view[place]?.json
     #expect(told?["origin"]?["owner"] == "Job/sum")

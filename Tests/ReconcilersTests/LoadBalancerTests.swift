@@ -194,7 +194,7 @@ extension World {
         cloud.pass(seconds: 60, in: &world)
       }
       let wanted = BalancedService(world.truth[key("a")]).map {
-        ["keelson-\($0.object.meta.uid)": $0.spec["ports"]]
+        ["keelson-\($0.object.meta.uid)": $0.spec.json["ports"]]
       }
       #expect(cloud.balancers.mapValues { $0["ports"] } == wanted ?? [:], "seed \(seed)")
       #expect(world.truth[key("a")]?.meta.isBeingDeleted != true, "seed \(seed)")

@@ -100,7 +100,7 @@ import Testing
       return
     }
     #expect(to["status"]?["phase"] == "Terminating")
-    let conditions = Conditions(to["status"])
+    let conditions = RawConditions(to["status"])
     func text(_ type: String) -> [String?] {
       ["status", "reason", "message"].map { conditions[type]?[$0]?.string }
     }
@@ -127,7 +127,7 @@ import Testing
       Issue.record("the finalizer stays")
       return
     }
-    #expect(to["spec"]?["finalizers"] == [])
+    #expect(to["spec"] == [:])
   }
 
   @Test func `finalizers of others hold it, and then it says that it is empty`() {
@@ -136,7 +136,7 @@ import Testing
       Issue.record("no status")
       return
     }
-    let condition = Conditions(to["status"])["NamespaceContentRemaining"]
+    let condition = RawConditions(to["status"])["NamespaceContentRemaining"]
     #expect(condition?["reason"] == "ContentRemoved")
     let said = StoredObject.of(.object(to), revision: 9)
     #expect(plan([said]) == .nothing)

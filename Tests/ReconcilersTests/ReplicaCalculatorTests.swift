@@ -59,7 +59,7 @@ import Testing
       settings: AutoscalerSettings(), current: current ?? Int64(members.count), pods: pods,
       usage: .measured(usage), now: Self.ago(0))
     do throws(AutoscalerFailure) {
-      return "\(try calculator.proposal(for: ResourceMetric(metric)).replicas)"
+      return "\(try calculator.proposal(for: ResourceMetric(.init(value: metric))).replicas)"
     } catch {
       return error.message
     }

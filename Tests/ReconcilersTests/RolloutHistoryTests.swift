@@ -49,7 +49,7 @@ import Testing
       status?[$0]?.int64 ?? 0
     }
     return counts.allSatisfy { $0 == replicas }
-      && Conditions(status)["Progressing"]?["reason"] == "NewReplicaSetAvailable"
+      && RawConditions(status)["Progressing"]?["reason"] == "NewReplicaSetAvailable"
   }
 
   static let strategies: [(surge: JSONValue, unavailable: JSONValue, more: Int, less: Int)] = [
@@ -160,7 +160,7 @@ import Testing
     #expect(active(world.truth).count == 9)
     world.pass(seconds: 700)
     world.settle(nodes: false)
-    let condition = Conditions(world.truth[key]?.json["status"])["Progressing"]
+    let condition = RawConditions(world.truth[key]?.json["status"])["Progressing"]
     #expect(condition?["reason"] == "ProgressDeadlineExceeded")
     image(&world, "v0")
     world.settle()

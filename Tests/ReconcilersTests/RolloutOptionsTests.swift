@@ -71,7 +71,7 @@ private struct Painters {
   }
 
   func parts(of pod: StoredObject) -> [String] {
-    let sources = PodSources.allKeys(of: pod.json["spec"], in: "a")
+    let sources = PodSources.allKeys(of: CoreV1.Pod(pod).spec, in: "a")
     let data = sources.map { world.truth[$0]?.json["data"]?["key"] }
     return ([pod.json["spec"]?["containers"]?[0]?["image"]] + data).compactMap { $0?.string }
   }
@@ -242,8 +242,8 @@ private struct Painters {
       """
     let template = try JSONValue(parsing: Bytes(text.replacing("#", with: "")))
     let pinned = try JSONValue(parsing: Bytes(text.replacing("#", with: "2")))
-    #expect(ConfigurationPins.resolved(template) == pinned)
-    let sources = ConfigurationPins.sources(of: template).map(\.description)
+    #expect(ConfigurationPins.resolved(.init(value: template)).value == pinned)
+    let sources = ConfigurationPins.sources(of: .init(value: template)).map(\.description)
     #expect(sources == ["ConfigMap/c", "Secret/s", "Secret/c"])
   }
 }

@@ -280,7 +280,7 @@ import Testing
 
   // MARK: - Requests
 
-  private func demands(_ spec: JSONValue) -> PodDemands { PodDemands(spec) }
+  private func demands(_ spec: JSONValue) -> PodDemands { PodDemands(.init(value: spec)) }
 
   /// Kubernetes' documentation of sidecars: the higher of the highest init request and the sum of
   /// what runs on, plus overhead.

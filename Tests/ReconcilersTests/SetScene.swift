@@ -28,7 +28,8 @@ struct SetScene {
     _ = view.put(set)
     for (number, hash) in zip(Int64(1)..., ["a", "b", "c"]) {
       let template = Self.template(hash, spec["template"]?["spec"] ?? [:])
-      var revision = ControllerRevision.record(template, of: set, hash: hash, number: number)
+      var revision = ControllerRevision.record(
+        .init(value: template), of: set, hash: hash, number: number)
       revision["apiVersion"] = "apps/v1"
       revision["kind"] = "ControllerRevision"
       _ = view.put(.of(.object(revision)))
@@ -78,8 +79,9 @@ struct SetScene {
       "type": "Ready", "status": ["+", "!", "~"].contains(state) ? "True" : "False",
       "lastTransitionTime": state == "?" ? start : Self.time(secondsAgo: state == "!" ? 0 : 60),
     ]
-    var pod = PodTemplate(Self.template(hash, ["nodeName": .string(place)])).pod(
-      named: name, of: set, labels: labels)
+    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(place)])).pod(
+      named: name, of: set, labels: labels
+    ).json
     pod["status"] = [
       "phase": state == "x" ? "Failed" : "Running", "startTime": start, "conditions": [ready],
     ]

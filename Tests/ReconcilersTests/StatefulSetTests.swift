@@ -178,7 +178,7 @@ import Testing
 
   @Test func `a claim whose template names a controller is left to that one`() {
     let owner = OwnerReference(apiVersion: "example.com/v1", kind: "Database", name: "d", uid: "u")
-    let meta: JSONValue = ["name": "data", "ownerReferences": [owner.json]]
+    let meta: JSONValue = ["name": "data", "ownerReferences": [owner.view.value]]
     let set = withClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: 1, meta: meta)
     #expect(set.names(.pod) == ["s-0", "s-1"])
     #expect(

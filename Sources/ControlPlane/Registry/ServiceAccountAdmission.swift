@@ -72,7 +72,7 @@ enum ServiceAccountAdmission {
   private static func mountedSecrets(of pod: JSONObject) -> Set<String> {
     var pod = pod
     pod.edit("spec") { $0["imagePullSecrets"] = nil }
-    return PodReferences(of: pod).secrets
+    return PodReferences(of: CoreV1.Pod(pod)).secrets
   }
 
   private static func pullSecrets(of pod: JSONObject) -> Set<String> {

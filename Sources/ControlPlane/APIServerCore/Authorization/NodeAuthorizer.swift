@@ -172,13 +172,15 @@ struct NodeAuthorizer {
 
   private func uses(in namespace: String, _ body: (PodReferences) -> Bool) -> Bool {
     guard !namespace.isEmpty else { return false }
-    return pods.contains { $0.meta.namespace == namespace && body(PodReferences(of: $0.json)) }
+    return pods.contains {
+      $0.meta.namespace == namespace && body(PodReferences(of: CoreV1.Pod($0)))
+    }
   }
 
   /// Those behind the claims of the node's pods.
   private var volumes: [StoredObject] {
     pods.flatMap { pod in
-      PodReferences.claims(of: pod.json).sorted().compactMap { name -> StoredObject? in
+      PodReferences.claims(of: CoreV1.Pod(pod)).sorted().compactMap { name -> StoredObject? in
         let namespace = pod.meta.namespace
         let claim = view[ObjectKey(.persistentVolumeClaim, namespace: namespace, name: name)]
         guard let volume = claim?.json["spec"]?["volumeName"]?.string, !volume.isEmpty,

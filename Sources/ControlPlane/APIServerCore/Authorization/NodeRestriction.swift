@@ -73,7 +73,7 @@ struct NodeRestriction {
         .pod, name, "node \"\(node)\" can only create pods with spec.nodeName set to itself")
     }
     if let reason = wrongOwner(of: pod) { throw refusal(.pod, name, reason) }
-    let references = PodReferences(of: pod)
+    let references = PodReferences(of: CoreV1.Pod(pod))
     let named = [
       (!references.serviceAccount.isEmpty, "a service account"),
       (!references.secrets.isEmpty, "secrets"), (!references.configMaps.isEmpty, "configmaps"),

@@ -65,41 +65,33 @@ public struct BootstrapPolicyReconciler: Reconciler {
       return hasPlace ? .create(key.kind, wanted) : nil
     }
     guard old.meta.annotations[autoupdate] != "false", !old.meta.isBeingDeleted else { return nil }
-    var object = completed(old.json, wanted)
-    for name in ["labels", "annotations"] {
-      object.edit("metadata") { meta in
-        meta.edit(name) { marks in
-          for member in wanted["metadata"]?[name]?.object?.members ?? []
-          where marks[member.name] == nil {
-            marks[member.name] = member.value
-          }
-        }
-      }
-    }
-    return object == old.json ? nil : .update(from: old, to: object)
+    var object = Common.Object(completed(old.json, wanted))
+    let metadata = Common.Object(wanted).metadata
+    object.metadata.labels.merge(
+      metadata.labels.dictionary.filter { old.meta.labels[$0.key] == nil })
+    object.metadata.annotations.merge(
+      metadata.annotations.dictionary.filter { old.meta.annotations[$0.key] == nil })
+    return object.json == old.json ? nil : .update(from: old, to: object.json)
   }
 
   private static func completedRole(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
-    var object = old
-    if let rule = wanted["aggregationRule"] {
-      // Its rules are gathered from others.
-      if old["aggregationRule"] == nil { object["aggregationRule"] = rule }
-      return object
+    var role = RBACV1.ClusterRole(old)
+    if let rule = RBACV1.ClusterRole(wanted).aggregationRule {
+      if role.aggregationRule == nil { role.aggregationRule = rule }
+      return role.json
     }
-    let held = PolicyRule.rules(of: old)
-    let missing = PolicyRule.missing(from: held, of: PolicyRule.rules(of: wanted))
-    guard !missing.isEmpty else { return object }
-    object["rules"] = .array((old["rules"]?.array ?? []) + missing.map(\.json))
-    return object
+    let missing = PolicyRule.missing(
+      from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: wanted))
+    if !missing.isEmpty { role.rules += missing.map { .init(value: $0.json) } }
+    return role.json
   }
 
   /// What a binding binds to can never be changed.
   private static func completedBinding(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
-    guard old["roleRef"]?["name"] == wanted["roleRef"]?["name"] else { return old }
-    var object = old
-    let held = old["subjects"]?.array ?? []
-    let missing = (wanted["subjects"]?.array ?? []).filter { !held.contains($0) }
-    if !missing.isEmpty { object["subjects"] = .array(held + missing) }
-    return object
+    var binding = RBACV1.ClusterRoleBinding(old)
+    let (wanted, held) = (RBACV1.ClusterRoleBinding(wanted), binding.subjects)
+    let missing = wanted.subjects.filter { !held.contains($0) }
+    if binding.roleRef.name == wanted.roleRef.name, !missing.isEmpty { binding.subjects += missing }
+    return binding.json
   }
 }

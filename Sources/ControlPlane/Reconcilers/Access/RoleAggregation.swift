@@ -32,26 +32,23 @@ public struct RoleAggregation: Reconciler {
     }
     let selectors = Self.selectors(of: role)
     guard !selectors.isEmpty else { return .nothing }
-    var rules: [JSONValue] = []
+    var rules: [RBACV1.PolicyRule] = []
     var known: Set<JSONValue> = []
     // In the order of their names.
     for other in view.objects(.clusterRole)
     where other.key != key && selectors.contains(where: { $0.matches(other.meta.labels) }) {
-      for rule in other.json["rules"]?.array ?? [] where known.insert(rule).inserted {
+      for rule in RBACV1.ClusterRole(other).rules where known.insert(rule.value).inserted {
         rules.append(rule)
       }
     }
-    guard rules != role.json["rules"]?.array ?? [] else { return .nothing }
-    var object = role.json
-    object["rules"] = .array(rules)
-    return Plan([Step([.update(from: role, to: object)])])
+    var updated = RBACV1.ClusterRole(role)
+    guard rules != updated.rules else { return .nothing }
+    updated.rules = rules
+    return Plan([Step([.update(from: role, to: updated.json)])])
   }
 
-  /// One that cannot be read selects nothing.
   private static func selectors(of role: StoredObject) -> [LabelSelector] {
-    let rule = role.json["aggregationRule"]
-    return (rule?["clusterRoleSelectors"]?.array ?? []).compactMap { json in
-      try? LabelSelector(json: json)
-    }
+    let selectors = RBACV1.ClusterRole(role).aggregationRule?.clusterRoleSelectors ?? []
+    return selectors.map { LabelSelector($0) }.filter { !$0.isNothing }
   }
 }

@@ -17,14 +17,10 @@ public struct PolicyStatusReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(let key) = key, let policy = view[key] else { return .nothing }
-    var json = policy.json
-    let generation = policy.meta.generation
-    guard json["status"]?["observedGeneration"]?.int64 ?? 0 < generation else { return .nothing }
-    let checked = PolicyTypeCheck.status(of: json)
-    json.edit("status") { status in
-      status["observedGeneration"] = .number(generation)
-      status["typeChecking"] = checked
-    }
-    return Plan([Step([.updateStatus(from: policy, to: json)])])
+    var updated = Common.Object(policy)
+    guard updated.status.observedGeneration < policy.meta.generation else { return .nothing }
+    updated.status.observedGeneration = policy.meta.generation
+    updated.status.json["typeChecking"] = PolicyTypeCheck.status(of: policy.json)
+    return Plan([Step([.updateStatus(from: policy, to: updated.json)])])
   }
 }

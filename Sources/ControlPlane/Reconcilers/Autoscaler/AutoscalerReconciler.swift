@@ -19,7 +19,7 @@ public struct AutoscalerReconciler: Reconciler {
   /// The leader keeps this for each autoscaler.
   private struct Memory: Sendable {
     let uid: String
-    var decided: (at: WallTime, spec: JSONValue?)?
+    var decided: (at: WallTime, spec: AutoscalingV2.HorizontalPodAutoscalerSpec)?
     var history: (target: String, past: ScalingHistory)?
   }
 
@@ -44,12 +44,12 @@ public struct AutoscalerReconciler: Reconciler {
     }
     var memory = Memory(uid: autoscaler.meta.uid)
     if let kept = context.memory as? Memory, kept.uid == memory.uid { memory = kept }
-    if let last = memory.decided, last.spec == autoscaler.json["spec"],
+    if let last = memory.decided, last.spec == Autoscaler(autoscaler).spec,
       last.at.isWithin(settings.syncPeriod, before: context.now)
     {
       return Plan(lookAgain: settings.syncPeriod - last.at.distance(to: context.now))
     }
-    memory.decided = (context.now, autoscaler.json["spec"])
+    memory.decided = (context.now, Autoscaler(autoscaler).spec)
     let target: ScaleTarget
     do {
       target = try ScaleTarget(of: autoscaler, in: view)

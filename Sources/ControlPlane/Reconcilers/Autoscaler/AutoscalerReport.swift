@@ -8,10 +8,10 @@ import Registry
 struct AutoscalerReport {
   let autoscaler: StoredObject
   let now: WallTime
-  var status: JSONObject
+  var status: AutoscalingV2.HorizontalPodAutoscalerStatus
   var warnings: [AutoscalerFailure] = []
 
-  enum Condition: String {
+  enum ConditionType: String {
     case ableToScale = "AbleToScale"
     case scalingActive = "ScalingActive"
     case scalingLimited = "ScalingLimited"
@@ -20,13 +20,11 @@ struct AutoscalerReport {
   init(_ autoscaler: StoredObject, at now: WallTime) {
     self.autoscaler = autoscaler
     self.now = now
-    status = autoscaler.json["status"]?.object ?? JSONObject()
+    status = Autoscaler(autoscaler).status
   }
 
-  mutating func state(_ type: Condition, _ isTrue: Bool, _ reason: String, _ message: String) {
-    var conditions = Conditions(.object(status))
-    conditions.state(.init(type.rawValue, isTrue ? "True" : "False", reason, message), at: now)
-    status["conditions"] = .array(conditions.list)
+  mutating func state(_ type: ConditionType, _ isTrue: Bool, _ reason: String, _ message: String) {
+    status.conditions.set(.init(type.rawValue, isTrue ? "True" : "False", reason, message), at: now)
   }
 
   /// `deed` completes "the HPA controller was unable to".
@@ -38,7 +36,7 @@ struct AutoscalerReport {
 
   /// Writes the status if it has changed. A warning becomes an event unless it is one already.
   func steps(in view: ClusterView) -> [Step] {
-    let isChanged = autoscaler.json["status"]?.object != status
+    let isChanged = Autoscaler(autoscaler).status != status
     return (isChanged ? [Step([update])] : []) + events(in: view)
   }
 
@@ -57,9 +55,9 @@ struct AutoscalerReport {
   }
 
   private var update: Intent {
-    var json = autoscaler.json
-    json["status"] = .object(status)
-    return .updateStatus(from: autoscaler, to: json)
+    var updated = Autoscaler(autoscaler)
+    updated.status = status
+    return .updateStatus(from: autoscaler, to: updated.json)
   }
 
   private func events(in view: ClusterView) -> [Step] {

@@ -1,11 +1,13 @@
 import JSON
 import Objects
 
+typealias Autoscaler = AutoscalingV2.HorizontalPodAutoscaler
+
 /// The spec of a HorizontalPodAutoscaler (autoscaling/v2), but for its target.
 struct AutoscalerSpec {
   let minReplicas: Int64
   let maxReplicas: Int64
-  let metrics: [JSONValue]
+  let metrics: [AutoscalingV2.MetricSpec]
   /// Without `behavior`, Kubernetes follows older rules than the defaults of `behavior`.
   let hasBehavior: Bool
   let up: ScalingRules
@@ -13,16 +15,16 @@ struct AutoscalerSpec {
 
   /// Nil for bounds that make no sense.
   init?(_ autoscaler: StoredObject, _ settings: AutoscalerSettings) {
-    guard let spec = autoscaler.json["spec"] else { return nil }
-    minReplicas = max(1, spec.count("minReplicas") ?? 1)
-    maxReplicas = spec.count("maxReplicas") ?? 0
+    let spec = Autoscaler(autoscaler).spec
+    minReplicas = max(1, spec.minReplicas ?? 1)
+    maxReplicas = spec.maxReplicas
     guard minReplicas <= maxReplicas else { return nil }
-    metrics = spec["metrics"]?.array ?? []
-    let behavior = spec["behavior"]?.object
-    hasBehavior = behavior != nil
-    up = ScalingRules(behavior?["scaleUp"], window: .zero, tolerance: settings.tolerance)
+    metrics = spec.metrics
+    hasBehavior = spec.behavior != nil
+    up = ScalingRules(spec.behavior?.scaleUp, window: .zero, tolerance: settings.tolerance)
     down = ScalingRules(
-      behavior?["scaleDown"], window: settings.downscaleStabilization, tolerance: settings.tolerance
+      spec.behavior?.scaleDown, window: settings.downscaleStabilization,
+      tolerance: settings.tolerance
     )
   }
 
@@ -36,27 +38,26 @@ struct AutoscalerSpec {
 struct ScalingRules {
   let window: Duration
   let tolerance: Double
-  private let policies: [JSONValue]
+  private let policies: [AutoscalingV2.HPAScalingPolicy]
   private let selection: String
 
   enum Direction { case up, down }
 
   /// `window` and `tolerance` hold where the rules name none.
-  init(_ json: JSONValue?, window: Duration, tolerance: Double) {
-    self.window = json?.count("stabilizationWindowSeconds").map(Duration.seconds) ?? window
-    self.tolerance =
-      Quantity(json: json?["tolerance"]).map { Double($0.nanoValue) / 1e9 } ?? tolerance
-    policies = json?["policies"]?.array ?? []
-    selection = json?["selectPolicy"]?.string ?? "Max"
+  init(_ rules: AutoscalingV2.HPAScalingRules?, window: Duration, tolerance: Double) {
+    self.window = rules?.stabilizationWindowSeconds?.asCount.map(Duration.seconds) ?? window
+    self.tolerance = rules?.tolerance.map { Double($0.nanoValue) / 1e9 } ?? tolerance
+    policies = rules?.policies ?? []
+    selection = rules?.selectPolicy ?? "Max"
   }
 
   /// Returns how many replicas the policies allow to be added or removed now. `past` tells the
   /// number of replicas some time ago.
   func allowance(_ direction: Direction, from current: Int64, past: (Duration) -> Int64) -> Int64 {
     let allowances = policies.map { policy in
-      let start = past(.seconds(policy.count("periodSeconds") ?? 0))
-      let value = policy.count("value") ?? 0
-      let change = policy["type"]?.string == "Percent" ? (start * value + 99) / 100 : value
+      let start = past(.seconds(max(0, policy.periodSeconds)))
+      let value = max(0, policy.value)
+      let change = policy.type == "Percent" ? (start * value + 99) / 100 : value
       let spent = direction == .up ? current - start : start - current
       return max(0, change - spent)
     }

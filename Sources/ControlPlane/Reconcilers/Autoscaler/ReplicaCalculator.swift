@@ -17,7 +17,7 @@ struct ReplicaCalculator {
   struct Proposal {
     let replicas: Int64
     let title: String
-    let status: JSONValue
+    let status: AutoscalingV2.MetricStatus
   }
 
   /// The sums over a group of pods, in thousandths.
@@ -140,11 +140,11 @@ struct ReplicaCalculator {
 
   /// A program that starts is often busy for reasons that more replicas would not relieve.
   private func isWarmingUp(_ pod: StoredObject, during window: UsageWindow) -> Bool {
-    let status = pod.json["status"]
-    guard let ready = Conditions(status)["Ready"], let changed = pod.pod?.readySince,
-      let started = status?.time("startTime")
+    let status = CoreV1.Pod(pod).status
+    guard let ready = status.conditions["Ready"], let changed = pod.pod?.readySince,
+      let started = status.startTime
     else { return true }
-    let isUnready = ready["status"] == "False"
+    let isUnready = ready.status == "False"
     guard started.distance(to: now) < settings.cpuInitializationPeriod else {
       return isUnready && started.distance(to: changed) < settings.initialReadinessDelay
     }

@@ -26,20 +26,21 @@ struct ResourceMetric {
   }
 
   /// Refuses the types that need another source of metrics than the nodes.
-  init(_ json: JSONValue) throws(AutoscalerFailure) {
-    let type = json["type"]?.string ?? ""
+  init(_ metric: AutoscalingV2.MetricSpec) throws(AutoscalerFailure) {
+    let type = metric.type
     guard type == "Resource" || type == "ContainerResource" else {
       throw AutoscalerFailure(
         "FailedGet\(type)Metric",
         "metrics of type \(type) are not supported: Keelson scales by the cpu and memory of "
           + "Resource and ContainerResource metrics only")
     }
-    let source = json[type == "Resource" ? "resource" : "containerResource"]
-    resource = source?["name"]?.string ?? ""
-    container = type == "Resource" ? nil : source?["container"]?.string ?? ""
-    if let value = Quantity(json: source?["target"]?["averageValue"]), value > .zero {
+    let (ofPod, ofContainer) = (metric.resource ?? .empty, metric.containerResource ?? .empty)
+    resource = type == "Resource" ? ofPod.name : ofContainer.name
+    container = type == "Resource" ? nil : ofContainer.container
+    let wanted = type == "Resource" ? ofPod.target : ofContainer.target
+    if let value = wanted.averageValue, value > .zero {
       target = .average(milli: value.milliValue)
-    } else if let percent = source?["target"]?.count("averageUtilization"), percent > 0 {
+    } else if let percent = wanted.averageUtilization, percent > 0 {
       target = .utilization(percent: percent)
     } else {
       throw AutoscalerFailure(
@@ -76,42 +77,39 @@ struct ResourceMetric {
 
   /// Returns how much a pod requests for the containers that count, sidecars among them.
   func request(of pod: StoredObject) throws(AutoscalerFailure) -> Int128 {
-    func request(_ holder: JSONValue?) -> Int128? {
-      Quantity(json: holder?["resources"]?["requests"]?[resource]).map {
-        Int128(max(0, $0.milliValue))
-      }
+    func request(_ resources: CoreV1.ResourceRequirements) -> Int128? {
+      resources.requests[resource].map { Int128(max(0, $0.milliValue)) }
     }
-    let spec = pod.json["spec"]
-    if container == nil, let ofPod = request(spec) { return ofPod }
-    let sidecars = (spec?["initContainers"]?.array ?? []).filter { $0["restartPolicy"] == "Always" }
-    let counted = ((spec?["containers"]?.array ?? []) + sidecars).filter {
-      container == nil || $0["name"]?.string == container
+    let spec = CoreV1.Pod(pod).spec
+    if container == nil, let ofPod = spec.resources.flatMap(request) { return ofPod }
+    let counted = (spec.containers + spec.sidecars).filter {
+      container == nil || $0.name == container
     }
     if let container, counted.isEmpty {
       throw failure("container \(container) not found in Pod \(pod.meta.name)")
     }
-    if let lacking = counted.first(where: { request($0) == nil }) {
-      let name = lacking["name"]?.string ?? ""
+    if let name = counted.first(where: { request($0.resources) == nil })?.name {
       throw failure("missing request for \(resource) in container \(name) of Pod \(pod.meta.name)")
     }
-    return counted.compactMap(request).reduce(0, +)
+    return counted.map(\.resources).compactMap(request).reduce(0, +)
   }
 
   /// Returns an entry of `status.currentMetrics`.
-  func status(averageMilli: Int64, utilization: Int64) -> JSONValue {
-    var current = JSONObject()
+  func status(averageMilli: Int64, utilization: Int64) -> AutoscalingV2.MetricStatus {
     var average = Quantity(milli: averageMilli)
     if resource == "memory", average.isWhole {
       average = Quantity(average.value, format: .binarySI)
     }
-    current["averageValue"] = .string("\(average)")
-    if case .utilization = target { current["averageUtilization"] = .number(utilization) }
-    var source = JSONObject()
-    source["name"] = .string(resource)
-    source["current"] = .object(current)
-    source["container"] = container.map(JSONValue.string)
-    return [
-      "type": .string(type), container == nil ? "resource" : "containerResource": .object(source),
-    ]
+    var current = AutoscalingV2.MetricValueStatus { $0.averageValue = average }
+    if case .utilization = target { current.averageUtilization = utilization }
+    var status = AutoscalingV2.MetricStatus { $0.type = type }
+    if let container {
+      status.containerResource = .init {
+        ($0.name, $0.current, $0.container) = (resource, current, container)
+      }
+    } else {
+      status.resource = .init { ($0.name, $0.current) = (resource, current) }
+    }
+    return status
   }
 }

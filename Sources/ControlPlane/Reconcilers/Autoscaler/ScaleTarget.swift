@@ -16,9 +16,9 @@ struct ScaleTarget {
 
   init(of autoscaler: StoredObject, in view: ClusterView) throws(AutoscalerFailure) {
     namespace = autoscaler.objectKey?.namespace ?? "default"
-    let reference = autoscaler.json["spec"]?["scaleTargetRef"]
-    let (kindName, name) = (reference?["kind"]?.string ?? "", reference?["name"]?.string ?? "")
-    let group = (reference?["apiVersion"]?.string ?? "").split(byte: "/").dropLast().joined()
+    let reference = Autoscaler(autoscaler).spec.scaleTargetRef
+    let (kindName, name) = (reference.kind, reference.name)
+    let group = reference.apiVersion.split(byte: "/").dropLast().joined()
     let custom = view.types.keptKind(apiVersion: "\(group)/", name: kindName)
     let kinds =
       Self.kinds
@@ -57,13 +57,14 @@ struct ScaleTarget {
   /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
   func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
-    // Only these are worth a closer look among the many that a namespace may have.
     let owners = pods.compactMap(\.meta.controller)
     let theirOwners = owners.compactMap { view.object(uid: $0.uid)?.meta.controller }
     let names = Set((owners + theirOwners).map(\.name) + [object.meta.name])
-    return view.objects(.horizontalPodAutoscaler, in: namespace).filter { other in
-      guard let name = other.json["spec"]?["scaleTargetRef"]?["name"]?.string,
-        names.contains(name), !other.meta.isBeingDeleted,
+    let candidates = names.flatMap {
+      view.members(of: .autoscalers(namespace: namespace, target: $0))
+    }
+    return candidates.sorted { $0.keyBytes < $1.keyBytes }.filter { other in
+      guard !other.meta.isBeingDeleted,
         case .success(let target) = Result(catching: { try ScaleTarget(of: other, in: view) })
       else { return false }
       return labels.contains(where: target.selector.matches)

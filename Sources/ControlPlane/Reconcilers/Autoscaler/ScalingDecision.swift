@@ -24,15 +24,15 @@ struct ScalingDecision {
     report.state(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
-    report.status.setCount("currentReplicas", current)
-    report.status["currentMetrics"] = .null
+    report.status.currentReplicas = current
+    report.status.json["currentMetrics"] = .null
     guard let size = needsUsage ? size(by: usage, in: view) : sizeWithinBounds() else {
       return report.steps(in: view)
     }
-    report.status["desiredReplicas"] = .number(size.replicas)
+    report.status.desiredReplicas = size.replicas
     guard size.replicas != current else { return report.steps(in: view) }
     history.record(change: size.replicas - current, at: report.now)
-    report.status["lastScaleTime"] = .string(report.now.rfc3339)
+    report.status.lastScaleTime = report.now
     report.state(
       .ableToScale, true, "SucceededRescale",
       "the HPA controller was able to update the target scale to \(size.replicas)")
@@ -82,8 +82,8 @@ struct ScalingDecision {
     of calculator: ReplicaCalculator
   ) -> ReplicaCalculator.Proposal? {
     var highest: ReplicaCalculator.Proposal?
-    var statuses: [JSONValue] = []
-    var failures: [(metric: JSONValue, failure: AutoscalerFailure)] = []
+    var statuses: [AutoscalingV2.MetricStatus] = []
+    var failures: [(metric: AutoscalingV2.MetricSpec, failure: AutoscalerFailure)] = []
     for metric in spec.metrics {
       do {
         let proposal = try calculator.proposal(for: try ResourceMetric(metric))
@@ -91,10 +91,10 @@ struct ScalingDecision {
         statuses.append(proposal.status)
       } catch {
         failures.append((metric, error))
-        statuses.append(["type": ""])
+        statuses.append(.init { $0.type = "" })
       }
     }
-    report.status["currentMetrics"] = .array(statuses)
+    report.status.currentMetrics = statuses
     report.warnings += failures.map(\.failure)
     // The metric that failed may be the one that needs the replicas, so the others only add some.
     guard let (metric, first) = failures.first, highest?.replicas ?? -1 < current else {
@@ -111,10 +111,10 @@ struct ScalingDecision {
     return nil
   }
 
-  private static func subject(of metric: JSONValue) -> String {
-    if let name = metric["resource"]?["name"]?.string { return "\(name) resource" }
-    if let name = metric["containerResource"]?["container"]?.string { return "\(name) container" }
-    return metric["type"]?.string?.lowercased() ?? ""
+  private static func subject(of metric: AutoscalingV2.MetricSpec) -> String {
+    if let name = metric.resource?.name { return "\(name) resource" }
+    if let name = metric.containerResource?.container { return "\(name) container" }
+    return metric.type.lowercased()
   }
 
   private mutating func stabilized(_ proposed: Int64) -> Int64 {

@@ -34,9 +34,10 @@ public struct NodeCertificateApprover: Reconciler {
     guard Self.awaitsApproval(request), let names = request.names(),
       SignerPolicy.objection(of: .nodeClient, to: names, usages: request.usages) == nil
     else { return .nothing }
-    let isRenewal = request.spec["username"] == .string(names.commonName)
-    let own = isRenewal ? Self.grant(of: "selfnodeclient", to: request, in: view) : nil
-    guard let grant = own ?? Self.grant(of: "nodeclient", to: request, in: view) else {
+    let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasBytes(
+      of: names.commonName)
+    let own = isRenewal ? Self.grant(of: "selfnodeclient", to: stored, in: view) : nil
+    guard let grant = own ?? Self.grant(of: "nodeclient", to: stored, in: view) else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
@@ -62,16 +63,17 @@ public struct NodeCertificateApprover: Reconciler {
 
   /// Finds a binding and its role that let the requester create the subresource.
   private static func grant(
-    of subresource: String, to request: SigningRequest, in view: ClusterView
+    of subresource: String, to request: StoredObject, in view: ClusterView
   ) -> [StoredObject]? {
     let kind = Kind.certificateSigningRequest
     let wanted = AccessAttributes(
       verb: "create",
       .resource(.init(group: kind.group, plural: kind.plural, subresource: subresource)))
+    let requester = CertificatesV1.CertificateSigningRequest(request).spec
     for binding in view.objects(.clusterRoleBinding) {
-      guard (binding.json["subjects"]?.array ?? []).contains(where: request.isMade(by:)),
-        let name = binding.json["roleRef"]?["name"]?.string,
-        let role = view[ObjectKey(.clusterRole, name: name)],
+      let fields = RBACV1.ClusterRoleBinding(binding)
+      guard fields.subjects.contains(where: requester.isMade(by:)),
+        let role = view[ObjectKey(.clusterRole, name: fields.roleRef.name)],
         PolicyRule.rules(of: role.json).contains(where: { $0.allows(wanted) })
       else { continue }
       return [binding, role]
@@ -80,17 +82,15 @@ public struct NodeCertificateApprover: Reconciler {
   }
 }
 
-extension SigningRequest {
-  /// Tells whether the subject of a binding names the requester.
-  fileprivate func isMade(by subject: JSONValue) -> Bool {
-    guard let name = subject["name"]?.string, let user = spec["username"]?.string else {
-      return false
-    }
-    switch subject["kind"]?.string {
-    case "User": return user == name
-    case "Group": return spec["groups"]?.array?.contains(.string(name)) == true
+extension CertificatesV1.CertificateSigningRequestSpec {
+  /// Returns whether the subject of a binding names the requester.
+  fileprivate func isMade(by subject: RBACV1.Subject) -> Bool {
+    guard !subject.name.isEmpty, !username.isEmpty else { return false }
+    switch subject.kind {
+    case "User": return username.hasBytes(of: subject.name)
+    case "Group": return groups.contains { $0.hasBytes(of: subject.name) }
     case "ServiceAccount":
-      return user == "system:serviceaccount:\(subject["namespace"]?.string ?? ""):\(name)"
+      return username.hasBytes(of: "system:serviceaccount:\(subject.namespace):\(subject.name)")
     default: return false
     }
   }

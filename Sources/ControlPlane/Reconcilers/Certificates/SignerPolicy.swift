@@ -56,10 +56,9 @@ enum SignerPolicy {
     let hosts = names.alternativeNames.filter { $0.form == .host }.map {
       $0.value.text.lowercased()
     }
-    let service = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]?.json["spec"]
-    let reserved =
-      ([service?["clusterIP"]].compactMap(\.self) + (service?["clusterIPs"]?.array ?? []))
-      .compactMap { $0.string.flatMap { IPAddress($0) } }
+    let service = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]
+    let spec = service.map { CoreV1.Service($0).spec } ?? .empty
+    let reserved = ([spec.clusterIP] + spec.clusterIPs).compactMap { IPAddress($0) }
     let addresses = names.alternativeNames.filter { $0.form == .address }.map(\.value.array)
     // Go treats an IPv4-mapped IPv6 address as the IPv4 address.
     let mapped: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]

@@ -34,15 +34,15 @@ public struct SigningReconciler: Reconciler {
     else { return .nothing }
     // Every node that existed at the approval must be known.
     guard view.reached >= stored.modRevision else { return .waiting(for: stored.modRevision) }
-    var object = stored.json
+    var updated = CertificatesV1.CertificateSigningRequest(stored)
     switch order(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
     case .success(let pem):
-      object.edit("status") { $0["certificate"] = .string(Base64.encode(pem)) }
+      updated.status.certificate = Base64.encode(pem)
     case .failure(let refusal):
-      object = SigningRequest.Decision.failed.added(
+      updated.json = SigningRequest.Decision.failed.added(
         to: stored, reason: "SignerValidationFailure", message: refusal.message)
     }
-    return Plan([Step([.updateStatus(from: stored, to: object)])])
+    return Plan([Step([.updateStatus(from: stored, to: updated.json)])])
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
@@ -62,7 +62,8 @@ public struct SigningReconciler: Reconciler {
       SignerPolicy.objection(of: signer, to: names, usages: request.usages)
       ?? (signer == .nodeServing ? SignerPolicy.objection(toServing: names, in: view) : nil)
     if let objection { return .failure(.init(objection)) }
-    let asked = request.spec.count("expirationSeconds").map { Duration.seconds($0) }
+    let spec = CertificatesV1.CertificateSigningRequestSpec(value: request.spec)
+    let asked = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
     let length = min(asked ?? signers.validityMax, signers.validityMax)
     let start = now.milliseconds - Self.backdating.milliseconds
     let end = (length < Self.shortValidity ? now.milliseconds : start) + length.milliseconds

@@ -6,15 +6,9 @@ import ReconcilerKit
 extension SigningRequest.Decision {
   /// Returns the request with this decision as its last condition. The registry adds the times.
   func added(to stored: StoredObject, reason: String, message: String) -> JSONObject {
-    let condition: JSONValue = [
-      "type": .string(rawValue), "status": "True", "reason": .string(reason),
-      "message": .string(message),
-    ]
-    var object = stored.json
-    object.edit("status") {
-      $0["conditions"] = .array(($0["conditions"]?.array ?? []) + [condition])
-    }
-    return object
+    var updated = Common.Object(stored)
+    updated.status.conditions.append(Condition(rawValue, "True", reason, message))
+    return updated.json
   }
 }
 

@@ -16,14 +16,14 @@ struct ControllerRevision {
 
   init(_ object: StoredObject, of set: StoredObject) {
     self.object = object
-    number = max(0, object.json["revision"]?.int64 ?? 0)
+    number = max(0, AppsV1.ControllerRevision(object).revision)
     let hash = set.objectKey?.kind == .daemonSet ? object.meta.labels[Self.podLabel] : nil
     label = hash ?? object.meta.name
   }
 
-  var template: PodTemplate {
-    let patch = object.json["data"]?["spec"]?["template"]?.object ?? JSONObject()
-    return PodTemplate(.object(patch.without("$patch")))
+  var template: CoreV1.PodTemplateSpec {
+    let patch = Common.Workload(AppsV1.ControllerRevision(object).data ?? JSONObject())
+    return CoreV1.PodTemplateSpec(patch.spec.template.json.without("$patch"))
   }
 
   static func name(of set: StoredObject, hash: String) -> String {
@@ -33,27 +33,26 @@ struct ControllerRevision {
   /// Returns a new revision that records the set's template and, for the sake of
   /// `kubernetes.io/change-cause`, the set's annotations.
   static func record(
-    _ template: JSONValue, of set: StoredObject, hash: String, number: Int64
+    _ template: CoreV1.PodTemplateSpec, of set: StoredObject, hash: String, number: Int64
   ) -> JSONObject {
     let hashLabel = set.objectKey?.kind == .daemonSet ? podLabel : "controller.kubernetes.io/hash"
-    var revision = JSONObject()
-    revision.edit("metadata") { meta in
-      meta["name"] = .string(name(of: set, hash: hash))
-      meta["namespace"] = .string(set.meta.namespace)
-      meta["labels"] = template["metadata"]?["labels"]
-      meta.edit("labels") { $0[hashLabel] = .string(hash) }
-      meta["annotations"] = set.json["metadata"]?["annotations"]
-      meta["ownerReferences"] = set.objectKey.map { [OwnerReference.controller(set, $0).json] }
+    var revision = AppsV1.ControllerRevision.empty
+    revision.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (name(of: set, hash: hash), set.meta.namespace)
+      $0.labels = template.metadata.labels
+      $0.labels[hashLabel] = hash
+      $0.annotations = Common.Object(set).metadata.annotations
+      $0.ownerReferences = set.asController
     }
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
     // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
     // and which, since kubectl 1.34, lacks the empty `creationTimestamp`.
-    var patch = template.object ?? JSONObject()
-    patch["$patch"] = "replace"
-    patch.edit("metadata") { if $0["creationTimestamp"] == .null { $0["creationTimestamp"] = nil } }
-    revision["data"] = ["spec": ["template": JSONValue.object(patch).sorted]]
-    revision["revision"] = .number(number)
-    return revision
+    var patch = template
+    patch.json["$patch"] = "replace"
+    if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }
+    revision.data = Common.Workload { $0.spec.template = patch }.value.sorted.object
+    revision.revision = number
+    return revision.json
   }
 }
 

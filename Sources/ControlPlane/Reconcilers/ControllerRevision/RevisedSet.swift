@@ -19,20 +19,12 @@ struct RevisedSet {
     self.head = head
     self.now = now
     let upToDate = history.upToDate(among: Set(pods.lazy.map(\.revisionLabel)))
-    let minReadySeconds = object.json["spec"]?.count("minReadySeconds") ?? 0
+    let minReadySeconds = max(0, Common.Workload(object).spec.minReadySeconds)
     self.pods = pods.map { pod in
       SetPod(
         object: pod, isUpdated: upToDate.contains(pod.revisionLabel),
         untilAvailable: pod.pod?.untilAvailable(minReadySeconds: minReadySeconds, now: now))
     }
-  }
-
-  var spec: JSONValue { object.json["spec"] ?? .null }
-
-  /// The settings of the rolling update, or nil if the strategy is `OnDelete`.
-  var rollingUpdate: JSONValue? {
-    let strategy = spec["updateStrategy"]
-    return strategy?["type"] == "OnDelete" ? .none : strategy?["rollingUpdate"] ?? [:]
   }
 }
 

@@ -7,13 +7,13 @@ import ReconcilerKit
 struct RevisionHistory {
   private let set: StoredObject
   /// The set's present template, in the order of members that revisions have.
-  private let template: JSONValue
+  private let template: CoreV1.PodTemplateSpec
   /// The oldest comes first.
   private let revisions: [ControllerRevision]
 
   init(of set: StoredObject, revisions: [StoredObject]) {
     self.set = set
-    template = set.json["spec"]?["template"]?.sorted ?? .null
+    template = .init(value: Common.Workload(set).spec.template.value.sorted)
     self.revisions = revisions.map { ControllerRevision($0, of: set) }.sorted {
       ($0.number, $0.object.createRevision) < ($1.number, $1.object.createRevision)
     }
@@ -31,7 +31,7 @@ struct RevisionHistory {
   }
 
   private func isUpToDate(_ revision: ControllerRevision) -> Bool {
-    TemplateHash.areAlike(revision.template.json, template)
+    TemplateHash.areAlike(revision.template, template)
   }
 
   /// Returns the next write towards a `head`. A template that returns keeps its revision under a
@@ -40,17 +40,17 @@ struct RevisionHistory {
   func advance(in view: ClusterView) -> Step {
     let number = saturatingSum(revisions.last?.number ?? 0, 1)
     if let known = revisions.last(where: isUpToDate)?.object {
-      var renumbered = known.json
-      renumbered["revision"] = .number(number)
-      return Step([.update(from: known, to: renumbered)], guards: [.unchanged(set)])
+      var renumbered = AppsV1.ControllerRevision(known)
+      renumbered.revision = number
+      return Step([.update(from: known, to: renumbered.json)], guards: [.unchanged(set)])
     }
-    let collisions = set.json["status"]?.count("collisionCount") ?? 0
-    let hash = TemplateHash.text(of: template, collisions: collisions)
+    let collisions = Common.Workload(set).status.collisionCount?.asCount ?? 0
+    let hash = TemplateHash.text(of: template.value, collisions: collisions)
     let name = ControllerRevision.name(of: set, hash: hash)
     if let other = view[set.neighbour(.controllerRevision, name)] {
-      var counted = set.json
-      counted.edit("status") { $0.setCount("collisionCount", collisions + 1) }
-      return Step([.updateStatus(from: set, to: counted)], guards: [.unchanged(other)])
+      var counted = Common.Workload(set)
+      counted.status.collisionCount = collisions + 1
+      return Step([.updateStatus(from: set, to: counted.json)], guards: [.unchanged(other)])
     }
     let revision = ControllerRevision.record(template, of: set, hash: hash, number: number)
     return Step([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
@@ -59,7 +59,7 @@ struct RevisionHistory {
   /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest and those whose label
   /// is in use stay, and do not count.
   func trim(keeping labelsInUse: Set<String>) -> [Step] {
-    let limit = set.json["spec"]?.count("revisionHistoryLimit") ?? 10
+    let limit = Common.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
     let unused = revisions.dropLast().filter {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
     }

@@ -58,7 +58,7 @@ extension SetController {
     var steps = control.screening(decision.steps, by: selector, in: view)
     if steps.isEmpty { steps = report(decision.status, of: owner) }
     if steps.isEmpty {
-      let current = decision.status["currentRevision"]?.string ?? ""
+      let current = AppsV1.StatefulSetStatus(decision.status).currentRevision
       steps = history.trim(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
     }
     var plan = Plan.burst(of: steps)
@@ -98,10 +98,9 @@ extension SetController {
   }
 
   private func report(_ status: JSONObject, of set: StoredObject) -> [Step] {
-    var status = status
-    status.setCount("observedGeneration", set.meta.generation)
-    var changed = set.json
-    changed["status"] = .object(status)
-    return set.isSame(as: changed) ? [] : [Step([.updateStatus(from: set, to: changed)])]
+    var changed = Common.Workload(set)
+    changed.status = Common.Status(status)
+    changed.status.observedGeneration = set.meta.generation
+    return set.isSame(as: changed.json) ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
   }
 }

@@ -38,34 +38,32 @@ struct CronHistory {
 
   /// Writes `active` and `lastSuccessfulTime`, and tells of each Job that is active no longer.
   func statusSteps() -> [Step] {
-    let stored = cronJob.json["status"]
-    let successes = finished(.complete).map { $0.json["status"]?.time("completionTime") }
-    let lastSuccess = (successes + [stored?.time("lastSuccessfulTime")]).compactMap(\.self).max()
-    var object = cronJob.json
-    object.edit("status") { status in
-      status["active"] = active.isEmpty ? nil : .array(active.map(Self.reference))
-      status["lastSuccessfulTime"] = lastSuccess.map { .string($0.rfc3339) }
-    }
-    if cronJob.isSame(as: object) { return [] }
+    var updated = BatchV1.CronJob(cronJob)
+    let stored = updated.status
+    let successes = finished(.complete).map { BatchV1.Job($0).status.completionTime }
+    updated.status.active = active.map(Self.reference)
+    updated.status.lastSuccessfulTime = (successes + [stored.lastSuccessfulTime]).compactMap(\.self)
+      .max()
+    if cronJob.isSame(as: updated.json) { return [] }
     let uids = Set(active.map(\.meta.uid))
-    let notes = (stored?["active"]?.array ?? []).filter { !uids.contains($0["uid"]?.string ?? "") }
-      .map(farewell)
-    return [Step([.updateStatus(from: cronJob, to: object)], event: notes.first)]
+    let notes = stored.active.filter { !uids.contains($0.uid) }.map(event(forInactive:))
+    return [Step([.updateStatus(from: cronJob, to: updated.json)], event: notes.first)]
       + notes.dropFirst().map { Step([], event: $0) }
   }
 
   /// Deletes the oldest finished Jobs beyond the two history limits.
   func removals() -> [Step] {
-    func surplus(_ result: JobEnd.Result, beyond field: String) -> [StoredObject] {
-      guard let limit = cronJob.json["spec"]?.count(field) else { return [] }
+    func surplus(_ result: JobEnd.Result, beyond limit: Int64?) -> [StoredObject] {
+      guard let limit = limit?.asCount else { return [] }
       let started = finished(result).filter { !$0.meta.isBeingDeleted }.map {
-        (job: $0, time: $0.json["status"]?.time("startTime")?.milliseconds ?? .max)
+        (job: $0, time: BatchV1.Job($0).status.startTime?.milliseconds ?? .max)
       }
       return started.sorted { $0.time < $1.time }.dropLast(Int(limit)).map(\.job)
     }
+    let spec = BatchV1.CronJob(cronJob).spec
     let jobs =
-      surplus(.complete, beyond: "successfulJobsHistoryLimit")
-      + surplus(.failed, beyond: "failedJobsHistoryLimit")
+      surplus(.complete, beyond: spec.successfulJobsHistoryLimit)
+      + surplus(.failed, beyond: spec.failedJobsHistoryLimit)
     return jobs.prefix(PodControl.burst).map(delete)
   }
 
@@ -80,9 +78,9 @@ struct CronHistory {
     jobs.filter { JobEnd($0)?.result == result }
   }
 
-  private func farewell(_ reference: JSONValue) -> EventNote {
-    let name = reference["name"]?.string ?? ""
-    guard let job = jobs.first(where: { $0.meta.uid == reference["uid"]?.string }),
+  private func event(forInactive reference: CoreV1.ObjectReference) -> EventNote {
+    let name = reference.name
+    guard let job = jobs.first(where: { $0.meta.uid == reference.uid }),
       let end = JobEnd(job)
     else {
       return EventNote(
@@ -93,12 +91,11 @@ struct CronHistory {
       message: "Saw completed job: \(name), condition: \(end.result.rawValue)")
   }
 
-  private static func reference(to job: StoredObject) -> JSONValue {
-    [
-      "kind": .string(Kind.job.name), "namespace": .string(job.meta.namespace),
-      "name": .string(job.meta.name), "uid": .string(job.meta.uid),
-      "apiVersion": .string(Kind.job.apiVersion),
-      "resourceVersion": .string(String(job.createRevision)),
-    ]
+  private static func reference(to job: StoredObject) -> CoreV1.ObjectReference {
+    CoreV1.ObjectReference {
+      ($0.kind, $0.namespace, $0.name) = (Kind.job.name, job.meta.namespace, job.meta.name)
+      ($0.uid, $0.apiVersion) = (job.meta.uid, Kind.job.apiVersion)
+      $0.resourceVersion = String(job.createRevision)
+    }
   }
 }

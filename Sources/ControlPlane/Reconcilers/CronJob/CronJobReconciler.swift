@@ -46,7 +46,7 @@ public struct CronJobReconciler: WorkloadController {
   private static func schedule(
     _ cronJob: StoredObject, _ history: CronHistory, in view: ClusterView, context: PlanContext
   ) -> Plan {
-    guard cronJob.json["spec"]?["suspend"]?.bool != true else { return .nothing }
+    guard BatchV1.CronJob(cronJob).spec.suspend != true else { return .nothing }
     if let step = resetFutureTime(of: cronJob, now: context.now) { return Plan([step]) }
     do throws(CronTimetable.Unreadable) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
@@ -67,16 +67,16 @@ public struct CronJobReconciler: WorkloadController {
 
   /// Returns the step that restarts the schedule now, if a wrong clock has left it in the future.
   private static func resetFutureTime(of cronJob: StoredObject, now: WallTime) -> Step? {
-    guard let last = cronJob.json["status"]?.time("lastScheduleTime") ?? cronJob.meta.creationTime,
+    var reset = BatchV1.CronJob(cronJob)
+    guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
       last > now.adding(seconds: clockSkewSecondsMax)
     else { return nil }
-    var reset = cronJob.json
-    reset.edit("status") { $0["lastScheduleTime"] = .string(now.rfc3339) }
+    reset.status.lastScheduleTime = now
     let message =
       "the last schedule time \(last.rfc3339) is in the future, so it was reset to the current "
       + "time; check the clocks of the control plane hosts"
     return Step(
-      [.updateStatus(from: cronJob, to: reset)],
+      [.updateStatus(from: cronJob, to: reset.json)],
       event: .warning(cronJob, "FutureScheduleTime", message))
   }
 
@@ -86,16 +86,16 @@ public struct CronJobReconciler: WorkloadController {
   ) -> [Step] {
     guard let due = timetable.due else { return [] }
     let cronJob = history.cronJob
-    var started = cronJob.json
-    started.edit("status") { $0["lastScheduleTime"] = .string(due.rfc3339) }
+    var started = BatchV1.CronJob(cronJob)
+    started.status.lastScheduleTime = due
     let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
     // Names tell only the minute, in which `@every 20s` is due three times.
     if history.jobs.contains(where: { $0.meta.name == name }) {
-      return [Step([.updateStatus(from: cronJob, to: started)])]
+      return [Step([.updateStatus(from: cronJob, to: started.json)])]
     }
 
     var steps: [Step] = []
-    switch cronJob.json["spec"]?["concurrencyPolicy"]?.string {
+    switch started.spec.concurrencyPolicy {
     case "Forbid" where !history.active.isEmpty:
       if context.plantedBug.is(.concurrentRun) { break }
       let message =
@@ -105,14 +105,14 @@ public struct CronJobReconciler: WorkloadController {
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
       // Left on the list, they would be reported as missing.
-      started.edit("status") { $0["active"] = nil }
+      started.status.active = []
     default: break
     }
     let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
     let note = EventNote(
       regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
     steps.append(
-      Step([.create(.job, job), .updateStatus(from: cronJob, to: started)], event: note))
+      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: note))
     if timetable.hasMissedMany {
       let warning = EventNote(
         regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",
@@ -126,18 +126,15 @@ public struct CronJobReconciler: WorkloadController {
   private static func job(
     named name: String, of cronJob: StoredObject, scheduled: String
   ) -> JSONObject {
-    let template = cronJob.json["spec"]?["jobTemplate"]
-    var job = JSONObject()
-    job.edit("metadata") { meta in
-      meta["name"] = .string(name)
-      meta["namespace"] = .string(cronJob.meta.namespace)
-      for field in ["labels", "annotations"] { meta[field] = template?["metadata"]?[field] }
-      meta.edit("annotations") { $0[CronHistory.scheduledKey] = .string(scheduled) }
-      meta["ownerReferences"] = cronJob.objectKey.map {
-        [OwnerReference.controller(cronJob, $0).json]
-      }
+    let template = BatchV1.CronJob(cronJob).spec.jobTemplate
+    var job = BatchV1.Job.empty
+    job.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (name, cronJob.meta.namespace)
+      ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
+      $0.annotations[CronHistory.scheduledKey] = scheduled
+      $0.ownerReferences = cronJob.asController
     }
-    job["spec"] = template?["spec"]
-    return job
+    job.spec = template.spec
+    return job.json
   }
 }

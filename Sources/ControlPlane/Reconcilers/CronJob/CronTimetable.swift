@@ -22,12 +22,12 @@ struct CronTimetable {
   private static let missedStartsMax = 100
 
   init(of cronJob: StoredObject, now: WallTime) throws(Unreadable) {
-    let spec = cronJob.json["spec"]
+    let spec = BatchV1.CronJob(cronJob).spec
     schedule = try Self.schedule(of: spec)
     let previous =
-      cronJob.json["status"]?.time("lastScheduleTime") ?? cronJob.meta.creationTime ?? now
+      BatchV1.CronJob(cronJob).status.lastScheduleTime ?? cronJob.meta.creationTime ?? now
     // Deadlines count whole seconds: no timer is so exact that a deadline of 0 could be met else.
-    let expired = spec?.count("startingDeadlineSeconds").map { now.adding(seconds: -$0 - 1) }
+    let expired = spec.startingDeadlineSeconds?.asCount.map { now.adding(seconds: -$0 - 1) }
     let settled = max(previous, expired ?? previous)
     let latest = schedule.latest(after: previous, by: now)
     due = latest.flatMap { $0 > settled ? $0 : nil }
@@ -41,14 +41,14 @@ struct CronTimetable {
     return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
   }
 
-  private static func schedule(of spec: JSONValue?) throws(Unreadable) -> CronSchedule {
-    let name = spec?["timeZone"]?.string ?? "UTC"
+  private static func schedule(of spec: BatchV1.CronJobSpec) throws(Unreadable) -> CronSchedule {
+    let name = spec.timeZone ?? "UTC"
     guard let zone = ZoneRules.named(name) else {
       throw Unreadable(
         reason: "UnknownTimeZone",
         message: "invalid timeZone: \(GoText.quoted(name)): unknown time zone \(name)")
     }
-    let text = spec?["schedule"]?.string ?? ""
+    let text = spec.schedule
     do {
       return try CronSchedule(text, in: zone)
     } catch {

@@ -44,15 +44,15 @@ struct DaemonCensus {
     let pods = sites.compactMap { $0.fitness == .fit ? $0.pods.first : nil }
     let available = Int64(pods.count(where: \.isAvailable))
     let desired = desired
-    var status = set.json["status"]?.object ?? JSONObject()
-    status["currentNumberScheduled"] = .number(Int64(pods.count))
-    status["numberMisscheduled"] = .number(Int64(sites.count) - desired)
-    status["desiredNumberScheduled"] = .number(desired)
-    status["numberReady"] = .number(Int64(pods.count(where: \.isReady)))
-    status.setCount("updatedNumberScheduled", Int64(pods.count(where: \.isUpdated)))
-    status.setCount("numberAvailable", available)
-    status.setCount("numberUnavailable", desired - available)
-    return status
+    var status = AppsV1.DaemonSet(set).status
+    status.currentNumberScheduled = Int64(pods.count)
+    status.numberMisscheduled = Int64(sites.count) - desired
+    status.desiredNumberScheduled = desired
+    status.numberReady = Int64(pods.count(where: \.isReady))
+    status.updatedNumberScheduled = Int64(pods.count(where: \.isUpdated))
+    status.numberAvailable = available
+    status.numberUnavailable = desired - available
+    return status.json
   }
 }
 

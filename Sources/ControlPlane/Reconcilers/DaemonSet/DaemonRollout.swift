@@ -24,17 +24,18 @@ struct DaemonRollout {
     /// The new pod comes first. At most so many nodes have both.
     case surge(doubledMax: Int)
 
-    init(_ rollingUpdate: JSONValue?, nodes: Int64) {
-      func count(_ field: String) -> Int {
-        Int(IntOrString(json: rollingUpdate?[field])?.scaled(of: max(1, nodes), rounding: .up) ?? 0)
+    init(_ strategy: AppsV1.DaemonSetUpdateStrategy, nodes: Int64) {
+      func count(_ value: IntOrString?) -> Int {
+        Int(value?.scaled(of: max(1, nodes), rounding: .up) ?? 0)
       }
+      let surge = count(strategy.rollingUpdate?.maxSurge)
       self =
-        if rollingUpdate == nil {
+        if strategy.type == "OnDelete" {
           .onDelete
-        } else if count("maxSurge") > 0 {
-          .surge(doubledMax: count("maxSurge"))
+        } else if surge > 0 {
+          .surge(doubledMax: surge)
         } else {
-          .replace(downMax: max(1, count("maxUnavailable")))
+          .replace(downMax: max(1, count(strategy.rollingUpdate?.maxUnavailable)))
         }
     }
   }
@@ -47,7 +48,7 @@ struct DaemonRollout {
     template = DaemonTemplate(of: set.object)
     census = DaemonCensus(set.pods, template: template, in: view)
     control = PodControl(of: set.object)
-    strategy = Strategy(set.rollingUpdate, nodes: census.desired)
+    strategy = Strategy(AppsV1.DaemonSet(set.object).spec.updateStrategy, nodes: census.desired)
   }
 
   mutating func decide() -> SetDecision {

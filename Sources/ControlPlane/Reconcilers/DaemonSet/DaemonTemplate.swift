@@ -4,7 +4,7 @@ import Objects
 /// The template of a DaemonSet, with the tolerations that every daemon gets.
 struct DaemonTemplate {
   private let set: StoredObject
-  private let template: PodTemplate
+  private let template: CoreV1.PodTemplateSpec
   private let demands: PodDemands
   /// The template's `nodeName`, which is empty in most.
   private let onlyNode: String
@@ -19,33 +19,32 @@ struct DaemonTemplate {
 
   init(of set: StoredObject) {
     self.set = set
-    var json = set.json["spec"]?["template"]?.object ?? JSONObject()
-    json.edit("spec", Self.addTolerations)
-    template = PodTemplate(.object(json))
-    demands = PodDemands(json["spec"] ?? .null)
-    onlyNode = json["spec"]?["nodeName"]?.string ?? ""
+    var template = AppsV1.DaemonSet(set).spec.template
+    Self.addTolerations(to: &template.spec)
+    self.template = template
+    demands = PodDemands(template.spec)
+    onlyNode = template.spec.nodeName
   }
 
-  /// A daemon has nowhere else to go, and often is what a node in trouble needs.
-  private static func addTolerations(to spec: inout JSONObject) {
+  /// A daemon cannot move to another node, and an unhealthy node may need it to recover.
+  private static func addTolerations(to spec: inout CoreV1.PodSpec) {
     var taints: [(String, Taint.Effect)] = [
       ("not-ready", .noExecute), ("unreachable", .noExecute), ("disk-pressure", .noSchedule),
       ("memory-pressure", .noSchedule), ("pid-pressure", .noSchedule),
       ("unschedulable", .noSchedule),
     ]
-    if spec["hostNetwork"] == true { taints.append(("network-unavailable", .noSchedule)) }
-    var tolerations = spec["tolerations"]?.array ?? []
+    if spec.hostNetwork { taints.append(("network-unavailable", .noSchedule)) }
+    var tolerations = spec.tolerations
     for (name, effect) in taints {
-      let added: JSONValue = [
-        "key": .string("node.kubernetes.io/\(name)"), "operator": "Exists",
-        "effect": .string(effect.rawValue),
-      ]
-      let place = tolerations.firstIndex { given in
-        ["key", "operator", "effect"].allSatisfy { given[$0] == added[$0] }
+      let added = CoreV1.Toleration {
+        ($0.key, $0.operator, $0.effect) = ("node.kubernetes.io/\(name)", "Exists", effect.rawValue)
       }
-      if let place { tolerations[place] = added } else { tolerations.append(added) }
+      let index = tolerations.firstIndex {
+        ($0.key, $0.operator, $0.effect) == (added.key, added.operator, added.effect)
+      }
+      if let index { tolerations[index] = added } else { tolerations.append(added) }
     }
-    spec["tolerations"] = .array(tolerations)
+    spec.tolerations = tolerations
   }
 
   func fitness(of node: StoredObject) -> Fitness {
@@ -61,18 +60,22 @@ struct DaemonTemplate {
   /// which the node is known to meet.
   func pod(
     named name: String, on node: String, revision: ControllerRevision, annotations: [String: String]
-  ) -> JSONObject {
+  ) -> CoreV1.Pod {
     var labels = [ControllerRevision.podLabel: revision.label]
     labels["pod-template-generation"] =
       set.meta.annotations["deprecated.daemonset.template.generation"]
-    let field: JSONValue = ["key": "metadata.name", "operator": "In", "values": .strings([node])]
-    let pin: JSONValue = ["nodeSelectorTerms": [["matchFields": [field]]]]
-    var pod = template.pod(named: name, of: set, labels: labels, annotations: annotations)
-    pod.edit("spec") { spec in
-      spec.edit("affinity") { affinity in
-        affinity.edit("nodeAffinity") { $0["requiredDuringSchedulingIgnoredDuringExecution"] = pin }
-      }
+    let field = CoreV1.NodeSelectorRequirement {
+      ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [node])
     }
+    let term = CoreV1.NodeSelectorTerm { $0.matchFields = [field] }
+    var pod = template.pod(named: name, of: set, labels: labels, annotations: annotations)
+    var affinity = pod.spec.affinity ?? .empty
+    var nodeAffinity = affinity.nodeAffinity ?? .empty
+    nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution = CoreV1.NodeSelector {
+      $0.nodeSelectorTerms = [term]
+    }
+    affinity.nodeAffinity = nodeAffinity
+    pod.spec.affinity = affinity
     return pod
   }
 }

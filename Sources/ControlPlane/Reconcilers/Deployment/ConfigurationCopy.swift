@@ -13,7 +13,6 @@ struct ConfigurationCopy {
 
   private static let sourceAnnotation = "keelson.dev/copy-of"
   static let versionAnnotation = "keelson.dev/copy-version"
-  private static let dataFields = ["data", "binaryData"]
 
   /// Lists a Deployment's copies, those of one source in the order of their versions.
   static func all(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
@@ -38,9 +37,8 @@ struct ConfigurationCopy {
   var name: String { object.meta.name }
 
   func hasData(of original: StoredObject) -> Bool {
-    Self.dataFields.allSatisfy {
-      (object.json[$0] ?? [:]).sorted == (original.json[$0] ?? [:]).sorted
-    }
+    let (copy, original) = (CoreV1.ConfigMap(object), CoreV1.ConfigMap(original))
+    return copy.data == original.data && copy.binaryData == original.binaryData
   }
 
   /// Returns a new copy. It has neither the labels nor the type of the original, so that nothing
@@ -48,15 +46,15 @@ struct ConfigurationCopy {
   static func json(
     of original: StoredObject, named name: String, version: Int64, owner: OwnerReference
   ) -> JSONObject {
-    var copy = JSONObject()
-    copy["metadata"] = [
-      "name": .string(name), "namespace": .string(original.meta.namespace),
-      "ownerReferences": [owner.json],
-    ]
-    copy.annotate(sourceAnnotation, original.meta.name)
-    copy.annotate(versionAnnotation, String(version))
-    copy["immutable"] = true
-    for field in dataFields { copy[field] = original.json[field] }
-    return copy
+    // A Secret has the same fields.
+    let source = CoreV1.ConfigMap(original)
+    var copy = CoreV1.ConfigMap.empty
+    copy.metadata.name = name
+    copy.metadata.namespace = original.meta.namespace
+    copy.metadata.ownerReferences = [owner.view]
+    copy.metadata.annotations[sourceAnnotation] = original.meta.name
+    copy.metadata.annotations[versionAnnotation] = String(version)
+    (copy.immutable, copy.data, copy.binaryData) = (true, source.data, source.binaryData)
+    return copy.json
   }
 }

@@ -40,8 +40,8 @@ struct ConfigurationPins: Equatable {
 
   init() {}
 
-  init(of template: JSONValue) {
-    let text = template["metadata"]?["annotations"]?[Self.annotation]?.string ?? ""
+  init(of template: CoreV1.PodTemplateSpec) {
+    let text = template.metadata.annotations[Self.annotation] ?? ""
     for entry in text.split(byte: ",") {
       let parts = entry.split { $0 == "/" || $0 == "=" }.map(String.init)
       guard parts.count == 3, let kind = Self.kinds.first(where: { $0.name == parts[0] }) else {
@@ -52,7 +52,7 @@ struct ConfigurationPins: Equatable {
   }
 
   /// Lists the sources that a template can pin, each once.
-  static func sources(of template: JSONValue) -> [Source] {
+  static func sources(of template: CoreV1.PodTemplateSpec) -> [Source] {
     var sources: [Source] = []
     var seen: Set<Source> = []
     _ = renaming(template) { source in
@@ -66,23 +66,26 @@ struct ConfigurationPins: Equatable {
   }
 
   /// Returns the template with its pinned copies in the places of their sources.
-  static func resolved(_ template: JSONValue) -> JSONValue {
+  static func resolved(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
     let copies = ConfigurationPins(of: template).copies
     return copies.isEmpty ? template : renaming(template) { copies[$0] }
   }
 
   /// Replaces the pins of a template by these.
-  func write(into template: inout JSONObject) {
+  func write(into template: inout CoreV1.PodTemplateSpec) {
     let text = copies.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
-    template.annotate(Self.annotation, text.isEmpty ? nil : text)
+    template.metadata.annotations[Self.annotation] = text.isEmpty ? nil : text
   }
 
-  private static func renaming(_ template: JSONValue, by name: (Source) -> String?) -> JSONValue {
-    places.reduce(template) { template, place in
-      replacing(["spec"] + place.path[...], in: template) {
-        name(Source(kind: place.kind, name: $0))
-      }
+  private static func renaming(_ template: CoreV1.PodTemplateSpec, by name: (Source) -> String?)
+    -> CoreV1.PodTemplateSpec
+  {
+    let spec = places.reduce(template.spec.value) { spec, place in
+      replacing(place.path[...], in: spec) { name(Source(kind: place.kind, name: $0)) }
     }
+    var renamed = template
+    renamed.spec = CoreV1.PodSpec(value: spec)
+    return renamed
   }
 
   /// Follows a path through objects, and through every element of the lists on its way.

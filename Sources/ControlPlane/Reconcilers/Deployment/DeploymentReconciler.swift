@@ -35,7 +35,7 @@ public struct DeploymentReconciler: WorkloadController {
     let following = view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
     let readers = following.filter { deployment in
       RolloutOptions(of: deployment).rollsOnChange
-        && ConfigurationPins.sources(of: deployment.json["spec"]?["template"] ?? .null)
+        && ConfigurationPins.sources(of: AppsV1.Deployment(deployment).spec.template)
           .contains(.init(kind: key.kind, name: key.name))
     }
     return readers
@@ -148,12 +148,14 @@ public struct DeploymentReconciler: WorkloadController {
   }
 
   private static func create(_ rollout: Rollout) -> Plan {
-    let collisions = rollout.deployment.json["status"]?.count("collisionCount") ?? 0
+    let collisions = rollout.status.collisionCount?.asCount ?? 0
     switch rollout.creation(collisions: collisions) {
     case .make(let step, let key):
       // The steering controller trusts the revision of a Deployment whose status is up to date.
       if rollout.isSteered { return Plan([step]) }
-      return finish(rollout, [step], .rollout, news: rollout.createdNews(key))
+      let report = rollout.report(
+        .rollout, news: rollout.createdNews(key), revision: rollout.wantedRevision)
+      return rollout.plan([step], report)
     case .collision:
       let report = rollout.report(.rollout, collisions: collisions + 1)
       return Plan([report.step].compactMap { $0 })
@@ -163,11 +165,16 @@ public struct DeploymentReconciler: WorkloadController {
   /// The status comes last: the steps before it compare the Deployment.
   private static func finish(
     _ rollout: Rollout, _ steps: [Step], _ scope: Rollout.Scope,
-    news: Conditions.Statement? = nil
+    news: Condition? = nil
   ) -> Plan {
-    let report = rollout.report(scope, news: news)
+    rollout.plan(steps, rollout.report(scope, news: news))
+  }
+}
+
+extension Rollout {
+  fileprivate func plan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?)) -> Plan {
     var plan = Plan(steps + [report.step].compactMap { $0 }, lookAgain: report.lookAgain)
-    plan.awaits = rollout.awaits
+    plan.awaits = awaits
     return plan
   }
 }

@@ -6,8 +6,8 @@ struct DeploymentSpec {
   let replicas: Int64
   let minReadySeconds: Int64
   let selector: LabelSelector
-  let selectorJSON: JSONValue
-  let template: JSONValue
+  let matchers: MetaV1.LabelSelector
+  let template: CoreV1.PodTemplateSpec
   let isPaused: Bool
   /// Nil keeps every ReplicaSet.
   let historyMax: Int64?
@@ -20,27 +20,25 @@ struct DeploymentSpec {
   let isRolling: Bool
   let wishes: RolloutOptions
 
-  /// Nil for one that no validation lets through: it would make ReplicaSets without end.
+  /// Returns nil for an invalid selector.
   init?(_ deployment: StoredObject) {
-    guard let spec = deployment.json["spec"], let template = spec["template"],
-      let selectorJSON = spec["selector"], let selector = LabelSelector(ofWorkload: deployment)
-    else { return nil }
-    self.template = template
+    guard let selector = LabelSelector(ofWorkload: deployment) else { return nil }
+    let spec = AppsV1.Deployment(deployment).spec
     self.selector = selector
-    self.selectorJSON = selectorJSON
+    matchers = spec.selector ?? .empty
+    template = spec.template
     wishes = RolloutOptions(of: deployment)
-    replicas = spec.count("replicas") ?? 1
-    minReadySeconds = spec.count("minReadySeconds") ?? 0
-    isPaused = spec["paused"]?.bool ?? false
-    historyMax = Self.bounded(spec.count("revisionHistoryLimit"))
-    progressDeadlineSeconds = Self.bounded(spec.count("progressDeadlineSeconds"))
-    isRolling = spec["strategy"]?["type"]?.string != "Recreate"
-    let rolling = spec["strategy"]?["rollingUpdate"]
+    replicas = spec.replicas?.asCount ?? 1
+    minReadySeconds = max(0, spec.minReadySeconds)
+    isPaused = spec.paused
+    historyMax = Self.bounded(spec.revisionHistoryLimit?.asCount)
+    progressDeadlineSeconds = Self.bounded(spec.progressDeadlineSeconds?.asCount)
+    isRolling = spec.strategy.type != "Recreate"
+    let rolling = spec.strategy.rollingUpdate
     (surgeMax, unavailableMax) =
       isRolling
       ? Self.fenceposts(
-        surge: IntOrString(json: rolling?["maxSurge"]),
-        unavailable: IntOrString(json: rolling?["maxUnavailable"]), of: replicas)
+        surge: rolling?.maxSurge, unavailable: rolling?.maxUnavailable, of: replicas)
       : (0, 0)
   }
 

@@ -20,11 +20,11 @@ struct OwnedReplicaSet {
     var available: Int64
     var observedGeneration: Int64
 
-    init(_ status: JSONValue?) {
-      replicas = status?.count("replicas") ?? 0
-      ready = status?.count("readyReplicas") ?? 0
-      available = status?.count("availableReplicas") ?? 0
-      observedGeneration = status?["observedGeneration"]?.int64 ?? 0
+    init(_ status: AppsV1.ReplicaSetStatus) {
+      replicas = max(0, status.replicas)
+      ready = max(0, status.readyReplicas)
+      available = max(0, status.availableReplicas)
+      observedGeneration = status.observedGeneration
     }
   }
 
@@ -32,16 +32,16 @@ struct OwnedReplicaSet {
     guard let key = object.objectKey else { return nil }
     self.object = object
     self.key = key
-    let spec = object.json["spec"]
-    replicas = spec?.count("replicas") ?? 1
-    minReadySeconds = spec?.count("minReadySeconds") ?? 0
-    status = Status(object.json["status"])
+    let set = AppsV1.ReplicaSet(object)
+    replicas = set.spec.replicas?.asCount ?? 1
+    minReadySeconds = max(0, set.spec.minReadySeconds)
+    status = Status(set.status)
     revision = Self.number(object.meta.annotations[RolloutAnnotation.revision]) ?? 0
   }
 
   var name: String { key.name }
   var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
-  var template: JSONValue { object.json["spec"]?["template"] ?? .null }
+  var template: CoreV1.PodTemplateSpec { AppsV1.ReplicaSet(object).spec.template }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
   /// It asks for pods, and gets them: one on its way out gets none.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }

@@ -4,7 +4,7 @@ public import Objects
 public import ReconcilerKit
 import Registry
 
-/// Rolls a Deployment out anew when a ConfigMap or Secret changes that its variables come from,
+/// Restarts a Deployment's pods when a ConfigMap or Secret that their variables come from changes,
 /// since a container keeps the variables of its start. A Deployment asks for this by an annotation.
 ///
 /// The digests of its sources are noted on the Deployment. When one differs, the note is also
@@ -50,14 +50,14 @@ public struct RestartOnChange: Reconciler {
     // A source that was made just before the Deployment must not be noted as missing.
     if view.reached < deployment.modRevision { return .waiting(for: deployment.modRevision) }
 
-    var json = deployment.json
-    json.annotate(Self.noteAnnotation, note)
-    if changed.isEmpty { return Plan([Step([.update(from: deployment, to: json)])]) }
-    json.edit("spec") { $0.edit("template") { $0.annotate(Self.noteAnnotation, note) } }
+    var updated = AppsV1.Deployment(deployment)
+    updated.metadata.annotations[Self.noteAnnotation] = note
+    if changed.isEmpty { return Plan([Step([.update(from: deployment, to: updated.json)])]) }
+    updated.spec.template.metadata.annotations[Self.noteAnnotation] = note
     let event = EventNote(
       regarding: deployment, reason: "SourceChanged",
       message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
-    return Plan([Step([.update(from: deployment, to: json)], event: event)])
+    return Plan([Step([.update(from: deployment, to: updated.json)], event: event)])
   }
 
   /// Empty for a Deployment that has not asked for restarts, or that rolls changes out anyway.
@@ -66,12 +66,13 @@ public struct RestartOnChange: Reconciler {
     guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
       !RolloutOptions(of: deployment).rollsOnChange
     else { return [] }
-    return PodSources.keys(of: deployment.json["spec"]?["template"]?["spec"], in: meta.namespace)
+    return PodSources.keys(of: AppsV1.Deployment(deployment).spec.template.spec, in: meta.namespace)
   }
 
   /// The uid is mixed in, so that readers of the Deployment cannot test guesses at a Secret.
   private static func digest(of source: StoredObject) -> String {
     let salt = JSONValue.string(source.meta.uid)
-    return TemplateHash.text(of: [salt, source.json["data"]?.sorted ?? [:], salt], collisions: 0)
+    return TemplateHash.text(
+      of: [salt, CoreV1.ConfigMap(source).data.value.sorted, salt], collisions: 0)
   }
 }

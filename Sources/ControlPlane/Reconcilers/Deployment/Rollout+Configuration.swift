@@ -39,7 +39,7 @@ extension Rollout {
   }
 
   /// Tells whether a template pins a copy that is gone, so that its pods could not start.
-  func hasLostCopy(_ template: JSONValue) -> Bool {
+  func hasLostCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
     ConfigurationPins(of: template).copies.contains { !holds($0.value, for: $0.key) }
   }
 
@@ -70,9 +70,9 @@ extension Rollout {
     let intent: Intent
     // Data that comes back finds its copy again, and with it its ReplicaSet.
     if let known = own.first(where: { $0.hasData(of: original) }) {
-      var json = known.object.json
-      json.annotate(ConfigurationCopy.versionAnnotation, String(version))
-      (name, intent) = (known.name, .update(from: known.object, to: json))
+      var copy = Common.Object(known.object)
+      copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
+      (name, intent) = (known.name, .update(from: known.object, to: copy.json))
     } else {
       // A name made from the data would let readers of the Deployment test guesses at a Secret.
       name = ObjectNames.generated(source.name + "-", &random)
@@ -113,9 +113,9 @@ extension Rollout {
   }
 
   private func writing(_ pins: ConfigurationPins) -> Intent {
-    var json = deployment.json
-    json.edit("spec") { $0.edit("template") { pins.write(into: &$0) } }
-    return .update(from: deployment, to: json)
+    var updated = AppsV1.Deployment(deployment)
+    pins.write(into: &updated.spec.template)
+    return .update(from: deployment, to: updated.json)
   }
 
   /// A copy stays while a revision pins it, or while it is the latest of a pinned source.

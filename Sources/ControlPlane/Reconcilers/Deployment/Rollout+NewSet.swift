@@ -13,7 +13,7 @@ extension Rollout {
   }
 
   func creation(collisions: Int64) -> Creation {
-    let hash = TemplateHash.text(of: spec.template, collisions: collisions)
+    let hash = TemplateHash.text(of: spec.template.value, collisions: collisions)
     // A name has 253 characters at most (RFC 1123 subdomain).
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
@@ -33,38 +33,29 @@ extension Rollout {
   }
 
   private func set(_ setKey: ObjectKey, hash: String, replicas: Int64) -> JSONObject {
-    var template = spec.template.object ?? JSONObject()
-    template.edit("metadata") { meta in
-      meta.edit("labels") { $0[TemplateHash.label] = .string(hash) }
+    var template = spec.template
+    template.metadata.labels[TemplateHash.label] = hash
+    var selector = spec.matchers
+    selector.matchLabels[TemplateHash.label] = hash
+    var set = AppsV1.ReplicaSet.empty
+    (set.apiVersion, set.kind) = (Kind.replicaSet.apiVersion, Kind.replicaSet.name)
+    set.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (setKey.name, setKey.namespace)
+      $0.labels = template.metadata.labels
+      $0.ownerReferences = deployment.asController
     }
-    var selector = spec.selectorJSON.object ?? JSONObject()
-    selector.edit("matchLabels") { $0[TemplateHash.label] = .string(hash) }
-    var meta = JSONObject()
-    meta["name"] = .string(setKey.name)
-    meta["namespace"] = .string(setKey.namespace)
-    meta["labels"] = template["metadata"]?["labels"]
-    meta["ownerReferences"] = [OwnerReference.controller(deployment, key).json]
-    var set = JSONObject()
-    set["apiVersion"] = .string(Kind.replicaSet.apiVersion)
-    set["kind"] = .string(Kind.replicaSet.name)
-    set["metadata"] = .object(meta)
-    var wanted = JSONObject()
-    wanted["replicas"] = .number(replicas)
-    if spec.minReadySeconds > 0 { wanted["minReadySeconds"] = .number(spec.minReadySeconds) }
-    wanted["selector"] = .object(selector)
-    wanted["template"] = .object(template)
-    set["spec"] = .object(wanted)
-    Self.annotate(
-      &set, copied + [(RolloutAnnotation.revision, String(wantedRevision))] + sizes)
-    return set
+    set.spec = AppsV1.ReplicaSetSpec {
+      ($0.replicas, $0.minReadySeconds) = (replicas, spec.minReadySeconds)
+      ($0.selector, $0.template) = (selector, template)
+    }
+    set.annotate(copied + [(RolloutAnnotation.revision, String(wantedRevision))] + sizes)
+    return set.json
   }
 
   /// The Deployment's annotations that its newest set gets too, in the order of the Deployment.
   private var copied: [(name: String, value: String)] {
-    let members = deployment.json["metadata"]?["annotations"]?.object?.members ?? []
-    return members.compactMap { member in
-      guard !RolloutAnnotation.kept.contains(member.name) else { return nil }
-      return member.value.string.map { (member.name, $0) }
+    AppsV1.Deployment(deployment).metadata.annotations.entries.filter {
+      !RolloutAnnotation.kept.contains($0.name)
     }
   }
 
@@ -72,7 +63,6 @@ extension Rollout {
   /// that comes back is a rollback to it (deploymentutil.SetNewReplicaSetAnnotations). Nil where
   /// all is so already.
   func renewal(of set: OwnedReplicaSet) -> Step? {
-    var object = set.object.json
     let before = set.object.meta.annotations
     var changes = copied.filter { before[$0.name] != $0.value }
     if set.revision < wantedRevision {
@@ -81,13 +71,11 @@ extension Rollout {
         changes.append((RolloutAnnotation.revisionHistory, history(before, adding: old)))
       }
     }
-    let isTimed = set.minReadySeconds == spec.minReadySeconds
-    guard !changes.isEmpty || !isTimed else { return nil }
-    if !changes.isEmpty { Self.annotate(&object, changes) }
-    if !isTimed {
-      object.edit("spec") { $0.setCount("minReadySeconds", spec.minReadySeconds) }
-    }
-    return Step([.update(from: set.object, to: object)], guards: [.unchanged(deployment)])
+    guard !changes.isEmpty || set.minReadySeconds != spec.minReadySeconds else { return nil }
+    var updated = AppsV1.ReplicaSet(set.object)
+    updated.annotate(changes)
+    updated.spec.minReadySeconds = spec.minReadySeconds
+    return Step([.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)])
   }
 
   /// The earlier revisions of a ReplicaSet, limited to the last 2,000 bytes.
@@ -99,14 +87,14 @@ extension Rollout {
     return revisions.joined(separator: ",")
   }
 
-  /// The Deployment bears its newest set's revision; nil where it does.
+  /// Copies the newest set's revision to the Deployment. Returns nil if it has that revision.
   func revisionNote(_ set: OwnedReplicaSet) -> Step? {
     guard let revision = set.object.meta.annotations[RolloutAnnotation.revision],
       deployment.meta.annotations[RolloutAnnotation.revision] != revision
     else { return nil }
-    var object = deployment.json
-    Self.annotate(&object, [(RolloutAnnotation.revision, revision)])
-    return Step([.update(from: deployment, to: object)])
+    var updated = AppsV1.Deployment(deployment)
+    updated.metadata.annotations[RolloutAnnotation.revision] = revision
+    return Step([.update(from: deployment, to: updated.json)])
   }
 
   /// Old sets beyond the history's limit, the lowest revisions first; those with pods stay.

@@ -25,7 +25,7 @@ extension Rollout {
   /// for reverts may come together with a new template.
   private var proven: OwnedReplicaSet? {
     let active = sets.filter(\.isActive)
-    guard ["NewReplicaSetAvailable", "DeploymentPaused"].contains(progress?["reason"]?.string),
+    guard ["NewReplicaSetAvailable", "DeploymentPaused"].contains(progress?.reason),
       active.count == 1, let set = active.first,
       set.status.available >= set.desired ?? set.replicas
     else { return nil }
@@ -36,23 +36,22 @@ extension Rollout {
   /// copies that revision would get the latest configuration, which may be the very fault.
   func revert() -> Step? {
     guard spec.wishes.reverts, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
-      set.key != newSet?.key, !set.isBeingDeleted, !hasLostCopy(set.template),
-      var template = set.template.object
+      set.key != newSet?.key, !set.isBeingDeleted, !hasLostCopy(set.template), !set.template.isEmpty
     else { return nil }
-    template.edit("metadata") { $0.edit("labels") { $0[TemplateHash.label] = nil } }
-    var json = deployment.json
-    json.edit("spec") { $0["template"] = .object(template) }
+    var updated = AppsV1.Deployment(deployment)
+    updated.spec.template = set.template
+    updated.spec.template.metadata.labels[TemplateHash.label] = nil
     let cause = RolloutAnnotation.changeCause
-    json.annotate(cause, set.object.meta.annotations[cause])
+    updated.metadata.annotations[cause] = set.object.meta.annotations[cause]
     let event = EventNote(
       regarding: deployment, type: .warning, reason: "RolloutReverted",
       message: "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
-    return Step([.update(from: deployment, to: json), marking(set, false)], event: event)
+    return Step([.update(from: deployment, to: updated.json), marking(set, false)], event: event)
   }
 
   private func marking(_ set: OwnedReplicaSet, _ isFallback: Bool) -> Intent {
-    var json = set.object.json
-    json.annotate(RolloutAnnotation.fallback, isFallback ? "true" : nil)
-    return .update(from: set.object, to: json)
+    var updated = AppsV1.ReplicaSet(set.object)
+    updated.metadata.annotations[RolloutAnnotation.fallback] = isFallback ? "true" : nil
+    return .update(from: set.object, to: updated.json)
   }
 }

@@ -88,7 +88,7 @@ extension Rollout {
     let left = toAdd - added
     guard spec.replicas > 0 else { return max(-set.replicas, left) }
     var before = set.mostAtDesired ?? 0
-    if before == 0 { before = deployment.json["status"]?.count("replicas") ?? 0 }
+    if before == 0 { before = status.replicas }
     guard before > 0 else { return 0 }
     // Rounded half up; counts fit 32 bits, so that nothing overflows.
     let (product, divisor) = (set.replicas * spec.podsMax, before)

@@ -25,12 +25,10 @@ extension Rollout {
   }
 
   private var lastCounts: Counts {
-    let status = deployment.json["status"]
-    return Counts(
-      replicas: status?.count("replicas") ?? 0, updated: status?.count("updatedReplicas") ?? 0,
-      ready: status?.count("readyReplicas") ?? 0,
-      available: status?.count("availableReplicas") ?? 0,
-      unavailable: status?.count("unavailableReplicas") ?? 0)
+    Counts(
+      replicas: max(0, status.replicas), updated: max(0, status.updatedReplicas),
+      ready: max(0, status.readyReplicas), available: max(0, status.availableReplicas),
+      unavailable: max(0, status.unavailableReplicas))
   }
 
   /// Every pod is of the newest template and available (deploymentutil.DeploymentComplete).
@@ -41,32 +39,30 @@ extension Rollout {
   }
 
   /// The condition Progressing as it was written last.
-  var progress: JSONValue? { Conditions(deployment.json["status"])[Self.progressing] }
+  var progress: Condition? { status.conditions[Self.progressing] }
 
   /// Names the present rollout in messages.
   var subject: String { newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\"" }
 
   /// The status is of the present spec.
-  var isObserved: Bool {
-    deployment.json["status"]?["observedGeneration"]?.int64 == deployment.meta.generation
-  }
+  var isObserved: Bool { status.observedGeneration == deployment.meta.generation }
 
   /// The status says that this very rollout has passed its deadline.
   var hasTimedOut: Bool {
-    isObserved && progress?["reason"] == "ProgressDeadlineExceeded" && !tellsOfEarlierRollout
+    isObserved && progress?.reason == "ProgressDeadlineExceeded" && !tellsOfEarlierRollout
   }
 
   /// The condition still says how the rollout of another set ended.
   private var tellsOfEarlierRollout: Bool {
-    ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progress?["reason"]?.string)
-      && progress?["message"]?.string?.hasPrefix(subject) != true
+    ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progress?.reason)
+      && progress?.message.hasPrefix(subject) != true
   }
 
   /// A condition to say before anything else: the rollout was paused or resumed, so that its time
   /// is not counted (checkPausedConditions).
-  var pauseNews: Conditions.Statement? {
+  var pauseNews: Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
-    let reason = progress?["reason"]?.string
+    let reason = progress?.reason
     if reason == "ProgressDeadlineExceeded" { return nil }
     if spec.isPaused, reason != "DeploymentPaused" {
       return .init(Self.progressing, "Unknown", "DeploymentPaused", "Deployment is paused")
@@ -79,7 +75,7 @@ extension Rollout {
 
   /// The newest set is there, and nothing has been said of the rollout yet. Kubernetes lets
   /// an earlier verdict stand when an old set comes back; a revert needs the deadline to run.
-  var foundNews: Conditions.Statement? {
+  var foundNews: Condition? {
     guard spec.progressDeadlineSeconds != nil, let newSet,
       progress == nil || spec.wishes.reverts && tellsOfEarlierRollout
     else { return nil }
@@ -87,7 +83,7 @@ extension Rollout {
       Self.progressing, "True", "FoundNewReplicaSet", "Found new replica set \"\(newSet.name)\"")
   }
 
-  func createdNews(_ set: ObjectKey) -> Conditions.Statement? {
+  func createdNews(_ set: ObjectKey) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "True", "NewReplicaSetCreated", "Created new replica set \"\(set.name)\"")
@@ -104,14 +100,15 @@ extension Rollout {
     case steered
   }
 
-  /// The status as it should be, as a step where it is not, and when time alone will change it.
+  /// Returns the step that updates the status, if it is outdated, and the time until it expires.
+  /// The revision of a new set is written in the same step, which saves a write.
   func report(
-    _ scope: Scope, news: Conditions.Statement? = nil, collisions: Int64? = nil
+    _ scope: Scope, news: Condition? = nil, collisions: Int64? = nil, revision: Int64? = nil
   ) -> (step: Step?, lookAgain: Duration?) {
     let counts = counts
-    var conditions = Conditions(deployment.json["status"])
-    if let news { conditions.set(news, at: now) }
-    conditions.set(
+    var conditions = status.conditions
+    if let news { conditions.update(news, at: now) }
+    conditions.update(
       counts.available >= spec.availableMin
         ? .init(
           "Available", "True", "MinimumReplicasAvailable",
@@ -126,46 +123,46 @@ extension Rollout {
       lookAgain = [deadline(conditions), canary?.remaining].compactMap(\.self).min()
     } else if scope == .steered {
       let news = steeringNews
-      conditions.set(news, isNews: progress?["message"]?.string != news.message, at: now)
+      conditions.update(news, force: progress?.message != news.message, at: now)
       noteFailure(in: &conditions)
     }
-    let object = written(counts, conditions, collisions)
-    let step =
-      deployment.isSame(as: object) ? nil : Step([.updateStatus(from: deployment, to: object)])
+    var updated = AppsV1.Deployment(deployment)
+    updated.status = status(counts, conditions, collisions)
+    if let revision { updated.metadata.annotations[RolloutAnnotation.revision] = String(revision) }
+    let json = updated.json
+    let step = deployment.isSame(as: json) ? nil : Step([.updateStatus(from: deployment, to: json)])
     return (step, lookAgain)
   }
 
-  private func written(
-    _ counts: Counts, _ conditions: Conditions, _ collisions: Int64?
-  ) -> JSONObject {
-    var object = deployment.json
-    object.edit("status") { status in
-      status.setCount("observedGeneration", deployment.meta.generation)
-      status.setCount("replicas", counts.replicas)
-      status.setCount("updatedReplicas", counts.updated)
-      status.setCount("readyReplicas", counts.ready)
-      status.setCount("availableReplicas", counts.available)
-      status.setCount("unavailableReplicas", counts.unavailable)
-      status["conditions"] = .array(conditions.list)
-      if let collisions { status.setCount("collisionCount", collisions) }
-    }
-    return object
+  private func status(_ counts: Counts, _ conditions: [Condition], _ collisions: Int64?)
+    -> AppsV1.DeploymentStatus
+  {
+    var status = status
+    status.observedGeneration = deployment.meta.generation
+    status.replicas = counts.replicas
+    status.updatedReplicas = counts.updated
+    status.readyReplicas = counts.ready
+    status.availableReplicas = counts.available
+    status.unavailableReplicas = counts.unavailable
+    status.conditions = conditions
+    if let collisions { status.collisionCount = collisions }
+    return status
   }
 
   /// The condition Progressing (deployment controller, syncRolloutStatus).
-  private func note(_ counts: Counts, in conditions: inout Conditions) {
+  private func note(_ counts: Counts, in conditions: inout [Condition]) {
     guard let deadline = spec.progressDeadlineSeconds else {
       return conditions.remove(Self.progressing)
     }
     let current = conditions[Self.progressing]
-    let reason = current?["reason"]?.string
+    let reason = current?.reason
     if counts.replicas == counts.updated, reason == "NewReplicaSetAvailable" { return }
     let last = lastCounts
     // A canary that keeps crashing gets ready again and again, which must not put the deadline off.
     let isReadier =
       (counts.ready > last.ready || counts.available > last.available) && canary == nil
     if isComplete {
-      conditions.set(
+      conditions.update(
         .init(
           Self.progressing, "True", "NewReplicaSetAvailable",
           "\(subject) has successfully progressed."), at: now)
@@ -173,11 +170,11 @@ extension Rollout {
       || counts.replicas - counts.updated < last.replicas - last.updated
       || isReadier
     {
-      conditions.set(
+      conditions.update(
         .init(Self.progressing, "True", "ReplicaSetUpdated", "\(subject) is progressing."),
-        isNews: true, at: now)
+        force: true, at: now)
     } else if let current, isLate(current, deadline) {
-      conditions.set(
+      conditions.update(
         .init(
           Self.progressing, "False", "ProgressDeadlineExceeded",
           "\(subject) has timed out progressing."), at: now)
@@ -185,21 +182,17 @@ extension Rollout {
   }
 
   /// A set that cannot make its pods, the newest one before others (getReplicaFailures).
-  private func noteFailure(in conditions: inout Conditions) {
+  private func noteFailure(in conditions: inout [Condition]) {
     let type = ReplicaSetReconciler.failure
     let failures = ([newSet].compactMap { $0 } + sets).compactMap {
-      Conditions($0.object.json["status"])[type]
+      AppsV1.ReplicaSet($0.object).status.conditions[type]
     }
-    guard let failure = failures.first, let status = failure["status"]?.string else {
-      return conditions.remove(type)
-    }
-    conditions.set(
-      .init(
-        type, status, failure["reason"]?.string ?? "", failure["message"]?.string ?? ""), at: now)
+    guard let failure = failures.first else { return conditions.remove(type) }
+    conditions.update(.init(type, failure.status, failure.reason, failure.message), at: now)
   }
 
   /// The newest set could not be made.
-  func refusal(of set: String, _ rejection: Rejection) -> Conditions.Statement? {
+  func refusal(of set: String, _ rejection: Rejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "False", "ReplicaSetCreateError",
@@ -207,35 +200,31 @@ extension Rollout {
   }
 
   /// A copy of a ConfigMap or Secret could not be made.
-  func refusalOfCopy(_ rejection: Rejection) -> Conditions.Statement {
+  func refusalOfCopy(_ rejection: Rejection) -> Condition {
     .init(
       Self.progressing, "False", "ConfigurationCopyError",
       "Failed to create an immutable copy of a ConfigMap or Secret: \(rejection.message)")
   }
 
-  private func isLate(_ condition: JSONValue, _ deadlineSeconds: Int64) -> Bool {
-    switch condition["reason"]?.string {
+  private func isLate(_ condition: Condition, _ deadlineSeconds: Int64) -> Bool {
+    switch condition.reason {
     case "NewReplicaSetAvailable": return false
     case "ProgressDeadlineExceeded": return true
     default:
-      guard let updated = Self.time(condition["lastUpdateTime"]) else { return false }
+      guard let updated = condition.lastUpdateTime else { return false }
       return now.milliseconds - updated.milliseconds > deadlineSeconds * 1000
     }
   }
 
   /// When a rollout that stands still is to be called late.
-  private func deadline(_ conditions: Conditions) -> Duration? {
+  private func deadline(_ conditions: [Condition]) -> Duration? {
     guard let deadline = spec.progressDeadlineSeconds, !isComplete,
       let condition = conditions[Self.progressing],
-      condition["reason"]?.string != "ProgressDeadlineExceeded",
-      let updated = Self.time(condition["lastUpdateTime"])
+      condition.reason != "ProgressDeadlineExceeded",
+      let updated = condition.lastUpdateTime
     else { return nil }
     let passed = now.milliseconds - updated.milliseconds
     // A second more, because times are written in whole ones.
     return .milliseconds(max(1000, deadline * 1000 - passed + 1000))
-  }
-
-  private static func time(_ value: JSONValue?) -> WallTime? {
-    value?.string.flatMap(WallTime.init(rfc3339:))
   }
 }

@@ -37,7 +37,7 @@ extension Rollout {
   }
 
   /// `kubectl rollout status` knows only one reason for a failure, so a rejection gives that one.
-  var steeringNews: Conditions.Statement {
+  var steeringNews: Condition {
     let order = order
     let message = order?.message ?? "Waiting for the rollout strategy controller"
     guard let newSet, newSet.hash == order?.rejected else {

@@ -7,6 +7,7 @@ import ReconcilerKit
 struct Rollout {
   let deployment: StoredObject
   let key: ObjectKey
+  let status: AppsV1.DeploymentStatus
   let spec: DeploymentSpec
   /// Oldest first.
   let sets: [OwnedReplicaSet]
@@ -22,6 +23,7 @@ struct Rollout {
   ) {
     self.deployment = deployment
     self.key = key
+    status = AppsV1.Deployment(deployment).status
     self.spec = spec
     self.view = view
     self.now = now
@@ -139,14 +141,14 @@ struct Rollout {
     guard !isSized || set.desired != spec.replicas || set.mostAtDesired != spec.podsMax else {
       return nil
     }
-    var object = set.object.json
-    object.edit("spec") { $0["replicas"] = .number(replicas) }
-    Self.annotate(&object, sizes)
+    var updated = AppsV1.ReplicaSet(set.object)
+    updated.spec.replicas = replicas
+    updated.annotate(sizes)
     let direction = set.replicas < replicas ? "up" : "down"
     let message =
       "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
     return Step(
-      [.update(from: set.object, to: object)], guards: [.unchanged(deployment)] + guards,
+      [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)] + guards,
       event: isSized
         ? nil : EventNote(regarding: deployment, reason: "ScalingReplicaSet", message: message))
   }
@@ -157,16 +159,16 @@ struct Rollout {
       (RolloutAnnotation.maxReplicas, String(spec.podsMax)),
     ]
   }
+}
 
-  static func annotate(
-    _ object: inout JSONObject, _ annotations: [(name: String, value: String)]
-  ) {
-    for (name, value) in annotations { object.annotate(name, value) }
+extension AppsV1.ReplicaSet {
+  mutating func annotate(_ annotations: [(name: String, value: String)]) {
+    for (name, value) in annotations { metadata.annotations[name] = value }
   }
 }
 
 extension [OwnedReplicaSet] {
-  fileprivate func firstIndex(withTemplate template: JSONValue) -> Int? {
+  fileprivate func firstIndex(withTemplate template: CoreV1.PodTemplateSpec) -> Int? {
     firstIndex { TemplateHash.areAlike($0.template, template) }
   }
 }

@@ -27,62 +27,53 @@ enum TemplateHash {
 
   /// Whether two templates ask for the same pods, whatever their hash labels
   /// (deploymentutil.EqualIgnoreHash).
-  static func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
-    func areEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
+  static func areAlike(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec) -> Bool {
+    func areEquivalent(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec) -> Bool {
       left == right || canonical(written(left)) == canonical(written(right))
     }
     // Normalizing a pod spec is expensive. The images or the metadata usually decide without it.
-    guard images(of: left) == images(of: right),
+    guard left.spec.containers.map(\.image) == right.spec.containers.map(\.image),
       areEquivalent(metadataOnly(left), metadataOnly(right))
     else { return false }
-    return left["spec"] == right["spec"] || areEquivalent(left, right)
-  }
-
-  private static func images(of template: JSONValue) -> [String] {
-    (template["spec"]?["containers"]?.array ?? []).map { $0["image"]?.string ?? "" }
+    return left.spec == right.spec || areEquivalent(left, right)
   }
 
   /// Returns the template without its spec and its hash label.
-  private static func metadataOnly(_ template: JSONValue) -> JSONValue {
-    var metadata = template["metadata"]?.object ?? JSONObject()
-    metadata.edit("labels") { $0[label] = nil }
-    return ["metadata": .object(metadata)]
+  private static func metadataOnly(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
+    var metadata = template.metadata
+    metadata.labels[label] = nil
+    return CoreV1.PodTemplateSpec { $0.metadata = metadata }
   }
 
   /// Returns the template with the defaults that the registry gives it in a ReplicaSet.
-  static func withDefaults(_ template: JSONValue) -> JSONValue {
-    var set = JSONObject()
-    set["spec"] = ["template": template]
-    KindRules[.replicaSet].defaults(&set)
-    return set["spec"]?["template"] ?? template
+  static func withDefaults(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
+    var set = AppsV1.ReplicaSet { $0.spec.template = template }
+    KindRules[.replicaSet].defaults(&set.json)
+    return set.spec.template
   }
 
   /// The template as it stands in a ReplicaSet that is written today, with every quantity as a
   /// plain number. An older one may lack fields that every object has since, and 128Mi is
   /// 134217728: both name the same pods.
-  private static func written(_ template: JSONValue) -> JSONValue {
-    guard let type = Schema.kubernetes.type(of: .replicaSet),
-      let set = (["spec": ["template": template]] as JSONValue).object
-    else { return template }
-    return type.withPlainQuantities(set.inWrittenForm(of: .replicaSet))["spec"]?["template"]
-      ?? template
+  private static func written(_ template: CoreV1.PodTemplateSpec) -> JSONValue {
+    guard let type = Schema.kubernetes.type(of: .replicaSet) else { return template.value }
+    let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inWrittenForm(of: .replicaSet)
+    return AppsV1.ReplicaSet(type.withPlainQuantities(set)).spec.template.value
   }
 
   /// The template without its own hash label, members in the order of their names, and without what
   /// says nothing: null, empty labels and annotations, and empty fields that nobody keeps.
   /// Templates that were written when they were kept are still the same.
   static func canonical(_ template: JSONValue) -> JSONValue {
-    guard var object = template.object else { return template }
-    object = EmptyFields.dropped(from: object, type: "core.v1.PodTemplateSpec")
-    if var meta = object["metadata"]?.object {
-      if var labels = meta["labels"]?.object {
-        labels[label] = nil
-        meta["labels"] = labels.isEmpty ? nil : .object(labels)
-      }
-      if meta["annotations"]?.object?.isEmpty == true { meta["annotations"] = nil }
-      object["metadata"] = .object(meta)
+    guard let object = template.object else { return template }
+    var template = CoreV1.PodTemplateSpec(
+      EmptyFields.dropped(from: object, type: "core.v1.PodTemplateSpec"))
+    if !template.metadata.isEmpty {
+      template.metadata.labels[label] = nil
+      // Writing an empty map removes it.
+      template.metadata.annotations = template.metadata.annotations
     }
-    return sorted(.object(object))
+    return sorted(template.value)
   }
 
   private static func sorted(_ value: JSONValue) -> JSONValue {

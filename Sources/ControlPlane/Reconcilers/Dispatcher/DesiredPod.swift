@@ -43,8 +43,8 @@ struct DesiredPod {
     guards = [.unchanged(pod)]
     value["apiVersion"] = "v1"
     value["kind"] = "Pod"
-    value["metadata"] = metadata
-    value["spec"] = pod.json["spec"]
+    value["metadata"] = metadata.value
+    value["spec"] = source.spec.value
     value["node"] = told == nil ? nodeLabels() : told?["node"]
     value[ServiceLinks.member] = services(told: told)
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
@@ -56,22 +56,23 @@ struct DesiredPod {
     value[PodDrain.confirmation] = told?[PodDrain.confirmation]
   }
 
+  private var source: CoreV1.Pod { CoreV1.Pod(pod) }
+
   /// It is decided once, in the write that tells the node of the deletion.
   private func drainSeconds(told: JSONObject) -> JSONValue? {
-    if told["metadata"]?["deletionTimestamp"] != nil { return told[PodDrain.field] }
+    if CoreV1.Pod(told).metadata.deletionTimestamp != nil { return told[PodDrain.field] }
     return PodDrain(pod: pod, view: view).seconds.map { .number($0) }
   }
 
-  private var metadata: JSONValue {
-    let own = pod.json["metadata"]
-    var metadata = JSONObject()
-    for name in ["name", "namespace", "uid", "labels"] { metadata[name] = own?[name] }
-    if var annotations = own?["annotations"]?.object {
-      for name in Self.unsentAnnotations { annotations[name] = nil }
-      if !annotations.isEmpty { metadata["annotations"] = .object(annotations) }
-    }
-    for name in ["deletionTimestamp", "deletionGracePeriodSeconds"] { metadata[name] = own?[name] }
-    return .object(metadata)
+  private var metadata: MetaV1.ObjectMeta {
+    let own = source.metadata
+    var sent = MetaV1.ObjectMeta.empty
+    (sent.name, sent.namespace, sent.uid) = (own.name, own.namespace, own.uid)
+    (sent.labels, sent.annotations) = (own.labels, own.annotations)
+    for name in Self.unsentAnnotations { sent.annotations[name] = nil }
+    sent.deletionTimestamp = own.deletionTimestamp
+    sent.deletionGracePeriodSeconds = own.deletionGracePeriodSeconds
+    return sent
   }
 
   /// The namespace needs no guard: a view that lags is made up for at the pod's next change.
@@ -82,23 +83,22 @@ struct DesiredPod {
     }
     if let owner = pod.meta.controller { origin["owner"] = .string("\(owner.kind)/\(owner.name)") }
     guard pod.meta.isBeingDeleted else { return .object(origin) }
-    for condition in pod.json["status"]?["conditions"]?.array ?? []
-    where condition["type"] == "DisruptionTarget" && condition["status"] == "True" {
-      for field in ["reason", "message"] { origin[field] = condition[field] }
+    if let disruption = source.status.conditions["DisruptionTarget"], disruption.status == "True" {
+      for field in ["reason", "message"] { origin[field] = disruption.json[field] }
     }
     return .object(origin)
   }
 
   private mutating func nodeLabels() -> JSONValue? {
     guard pod.pod?.demands.choosesNodes == true, let object = read(node) else { return nil }
-    return ["labels": object.json["metadata"]?["labels"] ?? [:]]
+    return ["labels": Common.Object(object).metadata.labels.value]
   }
 
   private mutating func runtimeHandler() -> JSONValue? {
-    guard let name = pod.json["spec"]?["runtimeClassName"]?.string, !name.isEmpty else {
-      return nil
+    guard let name = source.spec.runtimeClassName, !name.isEmpty else { return nil }
+    return read(ObjectKey(.runtimeClass, name: name)).map {
+      .string(NodeV1.RuntimeClass($0).handler)
     }
-    return read(ObjectKey(.runtimeClass, name: name))?.json["handler"]
   }
 
   /// Admission cannot know whether the pod's node runs every pod as a host process.
@@ -123,7 +123,7 @@ struct DesiredPod {
     }
     var links = JSONObject()
     var all = view[ObjectKey(.service, namespace: "default", name: "kubernetes")].map { [$0] } ?? []
-    if pod.json["spec"]?["enableServiceLinks"]?.bool ?? true {
+    if source.spec.enableServiceLinks ?? true {
       if canExpand, view.count(of: .service, in: pod.meta.namespace) > ServiceLinks.listedMax {
         links[ServiceLinks.wildcard] = true
       } else {
@@ -165,16 +165,18 @@ struct DesiredPod {
     if claim.meta.isBeingDeleted { return problem("is being deleted") }
     if let complaint = claim.complaint(against: pod) { return ["problem": .string(complaint)] }
     guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
-      volume.isReserved(for: claim), let spec = volume.spec.object
+      volume.isReserved(for: claim)
     else { return problem("is not bound; run 'kubectl describe pvc' for the reason") }
-    if spec["nodeAffinity"] != nil, read(node).map({ volume.isReachable(from: $0.meta) }) != true {
+    if volume.spec.nodeAffinity != nil,
+      read(node).map({ volume.isReachable(from: $0.meta) }) != true
+    {
       return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }
     // The rest says how to mount it, and the node refuses what it does not know of that.
-    var source = spec.without(
-      "accessModes", "capacity", "claimRef", "nodeAffinity", "persistentVolumeReclaimPolicy",
-      "storageClassName")
-    if source["volumeMode"] == "Filesystem" { source["volumeMode"] = nil }
-    return ["volume": .string(volume.name), "spec": .object(source)]
+    var mount = volume.spec
+    (mount.accessModes, mount.capacity, mount.claimRef, mount.nodeAffinity) = ([], .empty, nil, nil)
+    (mount.persistentVolumeReclaimPolicy, mount.storageClassName) = ("", "")
+    if mount.volumeMode == "Filesystem" { mount.volumeMode = nil }
+    return ["volume": .string(volume.name), "spec": mount.value]
   }
 }

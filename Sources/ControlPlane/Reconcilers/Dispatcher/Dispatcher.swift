@@ -73,18 +73,20 @@ public struct Dispatcher: Reconciler {
     case .persistentVolume: PersistentVolume(object)?.claimKey.map(users) ?? []
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .runtimeClass:
-      view.objects(.pod).filter { $0.json["spec"]?["runtimeClassName"]?.string == key.name }
+      view.objects(.pod).filter { CoreV1.Pod($0).spec.runtimeClassName == key.name }
     default: []
     }
   }
 
-  /// The grants of a node or a namespace that is gone.
+  /// Returns the grants of a deleted node or namespace.
   private static func grants(endingWith gone: ObjectKey, in view: ClusterView) -> [StoreKey] {
-    guard gone.kind == .node || gone.kind == .namespace else { return [] }
-    return view.objects(in: .nodes).map(\.key).filter { key in
-      guard case .grant(let node, let bytes) = key, case .object(let source)? = StoreKey(bytes)
-      else { return false }
-      return gone.name == (gone.kind == .node ? node : source.namespace)
+    switch gone.kind {
+    case .namespace: view.members(of: .grants(namespace: gone.name)).map(\.key)
+    case .node:
+      view.entries(ofNode: gone.name).map(\.key).filter {
+        if case .grant = $0 { true } else { false }
+      }
+    default: []
     }
   }
 

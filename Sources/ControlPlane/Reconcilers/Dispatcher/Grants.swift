@@ -52,8 +52,9 @@ struct Grants {
   }
 
   /// A pod with too many sources gets no grants. Its node refuses it and reports the limit.
-  private static func sources(of pod: JSONObject) -> [ObjectKey] {
-    let keys = PodSources.allKeys(of: pod["spec"], in: pod["metadata"]?["namespace"]?.string ?? "")
+  private static func sources(of json: JSONObject) -> [ObjectKey] {
+    let pod = CoreV1.Pod(json)
+    let keys = PodSources.allKeys(of: pod.spec, in: pod.metadata.namespace)
     return keys.count <= PodSources.countMax ? keys : []
   }
 

@@ -22,14 +22,16 @@ struct BudgetDemand {
     let revision: Int64
   }
 
-  init(spec: JSONValue, pods: [StoredObject], in view: ClusterView) throws(UnknownScale) {
+  init(spec: PolicyV1.PodDisruptionBudgetSpec, pods: [StoredObject], in view: ClusterView)
+    throws(UnknownScale)
+  {
     // A value that is no number and no percentage protects every pod.
-    if let most = IntOrString(json: spec["maxUnavailable"]) {
+    if let most = spec.maxUnavailable {
       try expectScales(of: pods, in: view)
       desired = max(0, expected - max(0, most.scaled(of: expected, rounding: .up) ?? 0))
-    } else if let least = spec.count("minAvailable") {
-      (expected, desired) = (Int64(pods.count), least)
-    } else if let least = IntOrString(json: spec["minAvailable"]) {
+    } else if case .int(let least) = spec.minAvailable, least >= 0 {
+      (expected, desired) = (Int64(pods.count), Int64(least))
+    } else if let least = spec.minAvailable {
       try expectScales(of: pods, in: view)
       desired = max(0, least.scaled(of: expected, rounding: .up) ?? expected)
     }

@@ -66,8 +66,8 @@ public struct DisruptionReconciler: Reconciler {
     // A view of the pods from before an eviction would give back what the eviction has spent, and
     // one from before the budget was made might find no pods.
     let isOthersWrite =
-      budget.status["disruptedPods"]?.object?.isEmpty == false
-      || budget.status["observedGeneration"]?.int64 != stored.meta.generation
+      budget.status.disruptedPods?.isEmpty == false
+      || budget.status.observedGeneration != stored.meta.generation
     if isOthersWrite, view.reached < stored.modRevision { return .waiting(for: stored.modRevision) }
     let pods = budget.pods(in: view)
     let timeout = Self.pruneDisrupted(of: &budget, pods: pods, now: context.now)
@@ -83,7 +83,7 @@ public struct DisruptionReconciler: Reconciler {
         regarding: stored, type: .warning, reason: "CalculateExpectedPodCountFailed",
         message: "Failed to calculate the number of expected pods: \(error.message)")
     }
-    let isChanged = budget.status != stored.json["status"]?.object
+    let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
     return Plan(isChanged ? [Step([budget.update], event: event)] : [], lookAgain: timeout)
   }
 
@@ -92,7 +92,7 @@ public struct DisruptionReconciler: Reconciler {
   private static func pruneDisrupted(
     of budget: inout DisruptionBudget, pods: [StoredObject], now: WallTime
   ) -> Duration? {
-    guard let listed = budget.status["disruptedPods"] else { return nil }
+    guard let listed = budget.status.disruptedPods else { return nil }
     var kept = JSONObject()
     var waits: [Duration] = []
     // A pod that is younger than its entry has only taken the name, as a StatefulSet's does.
@@ -106,7 +106,7 @@ public struct DisruptionReconciler: Reconciler {
       kept[pod.meta.name] = listed[pod.meta.name]
       waits.append(wait)
     }
-    budget.status["disruptedPods"] = kept.isEmpty ? Optional.none : .object(kept)
+    budget.status.disruptedPods = kept.isEmpty ? nil : kept
     return waits.min()
   }
 
@@ -114,15 +114,15 @@ public struct DisruptionReconciler: Reconciler {
     _ pods: [StoredObject], against demand: BudgetDemand, into budget: inout DisruptionBudget,
     _ context: PlanContext
   ) {
-    let disrupted = budget.status["disruptedPods"]
+    let disrupted = budget.status.disruptedPods
     let healthy = pods.count { pod in
       if context.plantedBug.is(.evictedPodsHealthy) { return pod.pod?.isReady == true }
       return DisruptionBudget.isHealthy(pod) && disrupted?[pod.meta.name]?.string == nil
     }
-    budget.status["observedGeneration"] = .number(budget.stored.meta.generation)
-    budget.status["currentHealthy"] = .number(Int64(healthy))
-    budget.status["desiredHealthy"] = .number(demand.desired)
-    budget.status["expectedPods"] = .number(demand.expected)
+    budget.status.observedGeneration = budget.stored.meta.generation
+    budget.status.currentHealthy = Int64(healthy)
+    budget.status.desiredHealthy = demand.desired
+    budget.status.expectedPods = demand.expected
     budget.allow(demand.expected > 0 ? max(0, Int64(healthy) - demand.desired) : 0, at: context.now)
   }
 
@@ -143,14 +143,11 @@ public struct DisruptionReconciler: Reconciler {
 
   /// Spells the selector as Kubernetes' events do.
   private static func selectorText(of budget: StoredObject) -> String {
-    let selector = budget.json["spec"]?["selector"]?.sorted
-    let labels = (selector?["matchLabels"]?.object?.members ?? []).map {
-      "\($0.name): \($0.value.string ?? ""),"
-    }
-    let expressions = (selector?["matchExpressions"]?.array ?? []).map { term in
-      let values = (term["values"]?.array ?? []).compactMap(\.string).joined(separator: " ")
-      return "LabelSelectorRequirement{Key:\(term["key"]?.string ?? ""),"
-        + "Operator:\(term["operator"]?.string ?? ""),Values:[\(values)],},"
+    let selector = PolicyV1.PodDisruptionBudget(budget).spec.selector ?? .empty
+    let labels = selector.matchLabels.entries.sorted(by: <).map { "\($0.name): \($0.value)," }
+    let expressions = selector.matchExpressions.map {
+      "LabelSelectorRequirement{Key:\($0.key),Operator:\($0.operator),"
+        + "Values:[\($0.values.joined(separator: " "))],},"
     }
     return "&LabelSelector{MatchLabels:map[string]string{\(labels.joined())},"
       + "MatchExpressions:[]LabelSelectorRequirement{\(expressions.joined())},}"

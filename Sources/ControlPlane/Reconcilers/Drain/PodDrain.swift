@@ -25,7 +25,9 @@ struct PodDrain {
     return asksProxies ? Self.secondsMax : Self.fixedSeconds
   }
 
-  var isProxied: Bool { !listings.isEmpty && !proxies.isEmpty }
+  var isProxied: Bool {
+    !view.first(1, of: .proxyReports, where: hasNode).isEmpty && !listings.isEmpty
+  }
 
   var asksProxies: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
 
@@ -43,11 +45,14 @@ struct PodDrain {
 
   /// Tells whether the kernel of every live proxy holds this revision.
   func isAcknowledged(_ revision: Int64) -> Bool {
-    proxies.allSatisfy { ProxyReport($0.json).acknowledged >= revision }
+    view.members(of: .proxyReports).allSatisfy {
+      !hasNode($0) || ProxyReport($0.json).acknowledged >= revision
+    }
   }
 
-  private var proxies: [StoredObject] {
-    view.objects(.node).compactMap { view[.actualProxy($0.meta.name)] }
+  private func hasNode(_ report: StoredObject) -> Bool {
+    guard case .actualProxy(let node) = report.key else { return false }
+    return view[ObjectKey(.node, name: node)] != nil
   }
 
   /// The Services whose proxies drop the pod because it is deleted, once for each address by which
@@ -74,9 +79,7 @@ extension StoredObject {
   /// The pod still runs, but its node has said that it will end it, and that it is not ready.
   var isBeingEndedByNode: Bool {
     guard let pod, !pod.isReady, !pod.hasEnded else { return false }
-    return (json["status"]?["conditions"]?.array ?? []).contains {
-      $0["type"] == "DisruptionTarget" && $0["reason"] == "TerminationByKubelet"
-    }
+    return CoreV1.Pod(self).status.conditions["DisruptionTarget"]?.reason == "TerminationByKubelet"
   }
 
   /// The endpoints that a record under `/network/endpoints/` lists.

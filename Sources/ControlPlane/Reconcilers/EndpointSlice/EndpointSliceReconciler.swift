@@ -61,7 +61,7 @@ public struct EndpointSliceReconciler: Reconciler {
     guard let pods = ServicePods(service) else {
       // The slices of a former selector carry the traffic until others are there. Kubernetes keeps
       // them for ever, and so sends clients to pods that are gone.
-      guard own.count < all.count || service.json["spec"]?["type"] == "ExternalName" else {
+      guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
       return Plan(own.map { Step([.delete($0, DeleteOptions())]) })
@@ -74,11 +74,11 @@ public struct EndpointSliceReconciler: Reconciler {
       let wanted = Self.wanted(pods, family, in: view)
       let packing = SlicePacking(
         owner, family: family,
-        slices: own.filter { $0.json["addressType"]?.string == family }, wanted: wanted)
+        slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family }, wanted: wanted)
       steps += packing.steps(random: &context.random)
     }
     for slice in own
-    where !pods.families.contains(slice.json["addressType"]?.string ?? "") {
+    where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
       steps.append(Step([.delete(slice, DeleteOptions())]))
     }
     return Plan(steps)
@@ -96,8 +96,8 @@ public struct EndpointSliceReconciler: Reconciler {
   /// The endpoints by the ports that they have.
   private static func wanted(
     _ pods: ServicePods, _ family: String, in view: ClusterView
-  ) -> [EndpointPorts: [JSONObject]] {
-    var wanted: [EndpointPorts: [JSONObject]] = [:]
+  ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
+    var wanted: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
     for pod in pods.pods(in: view) {
       guard let address = ServicePods.address(of: pod, family) else { continue }
       wanted[EndpointPorts(pods.ports(on: pod)), default: []]
@@ -106,28 +106,22 @@ public struct EndpointSliceReconciler: Reconciler {
     return wanted
   }
 
-  /// discovery/v1 Endpoint.
   private static func endpoint(
     _ pod: StoredObject, _ address: String, _ pods: ServicePods, in view: ClusterView
-  ) -> JSONObject {
+  ) -> DiscoveryV1.Endpoint {
     let isServing = pod.pod?.isReady == true
     let isTerminating = pod.meta.isBeingDeleted
     let isReady = pods.publishesNotReady || isServing && !isTerminating
-    var endpoint = JSONObject()
-    endpoint["addresses"] = .strings([address])
-    endpoint["conditions"] = [
-      "ready": .bool(isReady), "serving": .bool(isServing), "terminating": .bool(isTerminating),
-    ]
-    endpoint["hostname"] = pods.hostname(of: pod).map(JSONValue.string)
-    endpoint["targetRef"] = [
-      "kind": "Pod", "namespace": .string(pod.meta.namespace), "name": .string(pod.meta.name),
-      "uid": .string(pod.meta.uid),
-    ]
+    var endpoint = DiscoveryV1.Endpoint.empty
+    endpoint.addresses = [address]
+    endpoint.conditions = .init {
+      ($0.ready, $0.serving, $0.terminating) = (isReady, isServing, isTerminating)
+    }
+    endpoint.hostname = pods.hostname(of: pod)
+    endpoint.targetRef = ServicePods.reference(to: pod)
     if let node = pod.pod?.node, !node.isEmpty {
-      endpoint["nodeName"] = .string(node)
-      if let zone = view[ObjectKey(.node, name: node)]?.meta.labels[zoneLabel] {
-        endpoint["zone"] = .string(zone)
-      }
+      endpoint.nodeName = node
+      endpoint.zone = view[ObjectKey(.node, name: node)]?.meta.labels[zoneLabel]
     }
     return endpoint
   }

@@ -35,20 +35,20 @@ public struct EndpointsMirror: Reconciler {
     else { return .nothing }
     let service = view[ObjectKey(.service, namespace: key.namespace, name: key.name)]
     let isMirrored =
-      service != nil && service?.json["spec"]?["selector"]?.object?.isEmpty != false
+      service.map { CoreV1.Service($0).spec.selector.isEmpty } == true
       && endpoints.meta.labels[Self.skipLabel] != "true"
     let copies = view.dependents(of: endpoints.meta.uid).filter {
       Self.isCopy($0) && $0.meta.namespace == key.namespace
     }
     var steps: [Step] = []
     for family in ["IPv4", "IPv6"] {
-      let slices = copies.filter { $0.json["addressType"]?.string == family }
+      let slices = copies.filter { DiscoveryV1.EndpointSlice($0).addressType == family }
       let wanted = isMirrored ? Self.wanted(from: endpoints, family) : [:]
       guard !wanted.isEmpty else {
         steps += slices.map { Step([.delete($0, DeleteOptions())]) }
         continue
       }
-      let labels = endpoints.json["metadata"]?["labels"]?.object ?? JSONObject()
+      let labels = CoreV1.Endpoints(endpoints).metadata.labels
       let owner = SlicePacking.Owner(
         object: endpoints, key: key, labels: labels, manager: Self.manager)
       steps += SlicePacking(owner, family: family, slices: Array(slices), wanted: wanted)
@@ -65,20 +65,22 @@ public struct EndpointsMirror: Reconciler {
   /// Returns the endpoints of one address family, by the ports that they have.
   private static func wanted(
     from endpoints: StoredObject, _ family: String
-  ) -> [EndpointPorts: [JSONObject]] {
-    var wanted: [EndpointPorts: [JSONObject]] = [:]
+  ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
+    var wanted: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
     var seen: [EndpointPorts: Set<String>] = [:]
-    for subset in endpoints.json["subsets"]?.array ?? [] {
-      let ports = EndpointPorts((subset["ports"]?.array ?? []).compactMap(EndpointPort.init))
-      for (list, isReady) in [("addresses", true), ("notReadyAddresses", false)] {
-        for entry in subset[list]?.array ?? [] {
-          guard let address = entry["ip"]?.string, ServicePods.family(of: address) == family,
-            seen[ports, default: []].insert(address).inserted
+    for subset in CoreV1.Endpoints(endpoints).subsets {
+      let ports = EndpointPorts(
+        subset.ports.compactMap { EndpointPort(DiscoveryV1.EndpointPort($0.json)) })
+      for (entries, isReady) in [(subset.addresses, true), (subset.notReadyAddresses, false)] {
+        for entry in entries {
+          guard !entry.ip.isEmpty, ServicePods.family(of: entry.ip) == family,
+            seen[ports, default: []].insert(entry.ip).inserted
           else { continue }
-          var endpoint = JSONObject()
-          endpoint["addresses"] = .strings([address])
-          endpoint["conditions"] = ["ready": .bool(isReady)]
-          for field in ["hostname", "targetRef", "nodeName"] { endpoint[field] = entry[field] }
+          var endpoint = DiscoveryV1.Endpoint.empty
+          endpoint.addresses = [entry.ip]
+          endpoint.conditions.ready = isReady
+          if !entry.hostname.isEmpty { endpoint.hostname = entry.hostname }
+          (endpoint.targetRef, endpoint.nodeName) = (entry.targetRef, entry.nodeName)
           wanted[ports, default: []].append(endpoint)
         }
       }

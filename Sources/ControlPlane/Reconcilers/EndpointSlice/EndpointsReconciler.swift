@@ -47,30 +47,27 @@ public struct EndpointsReconciler: Reconciler {
     }
     guard let pods = ServicePods(service), !service.meta.isBeingDeleted else { return .nothing }
     let (subsets, isCut) = Self.subsets(pods, in: view)
-    var json = old?.json ?? JSONObject()
-    json.edit("metadata") { meta in
-      meta["name"] = .string(place.name)
-      meta["namespace"] = .string(place.namespace)
-      meta["labels"] = .object(pods.labels([(Self.managerLabel, Self.manager)]))
-      var notes = meta["annotations"]?.object ?? JSONObject()
-      notes[Self.capacityKey] = isCut ? "truncated" : nil
-      meta["annotations"] = notes.isEmpty ? nil : .object(notes)
-    }
-    json["subsets"] = subsets.isEmpty ? nil : .array(subsets)
+    var endpoints = old.map { CoreV1.Endpoints($0) } ?? .empty
+    endpoints.metadata.name = place.name
+    endpoints.metadata.namespace = place.namespace
+    endpoints.metadata.labels = pods.labels([(Self.managerLabel, Self.manager)])
+    endpoints.metadata.annotations[Self.capacityKey] = isCut ? "truncated" : nil
+    endpoints.subsets = subsets
+    let json = endpoints.json
     if let old, old.isSame(as: json) { return .nothing }
     let intent = old.map { Intent.update(from: $0, to: json) } ?? .create(.endpoints, json)
     return Plan([Step([intent], guards: [.exists(service)])])
   }
 
   private struct Addresses {
-    var ready: [(address: String, json: JSONValue)] = []
-    var unready: [(address: String, json: JSONValue)] = []
+    var ready: [CoreV1.EndpointAddress] = []
+    var unready: [CoreV1.EndpointAddress] = []
   }
 
-  /// core/v1 EndpointSubset: addresses by the ports that they have, in order.
+  /// Returns the addresses grouped by their ports, in order.
   private static func subsets(
     _ pods: ServicePods, in view: ClusterView
-  ) -> (subsets: [JSONValue], isCut: Bool) {
+  ) -> (subsets: [CoreV1.EndpointSubset], isCut: Bool) {
     var groups: [EndpointPorts: Addresses] = [:]
     var count = 0
     let all = pods.pods(in: view).filter { pods.publishesNotReady || !$0.meta.isBeingDeleted }
@@ -80,7 +77,7 @@ public struct EndpointsReconciler: Reconciler {
       else { continue }
       count += 1
       let isReady = pods.publishesNotReady || pod.pod?.isReady == true
-      let entry = (address, Self.entry(pod, address, hostname: pods.hostname(of: pod)))
+      let entry = Self.entry(pod, address, hostname: pods.hostname(of: pod))
       let ports = EndpointPorts(pods.ports(on: pod))
       if isReady {
         groups[ports, default: Addresses()].ready.append(entry)
@@ -88,36 +85,30 @@ public struct EndpointsReconciler: Reconciler {
         groups[ports, default: Addresses()].unready.append(entry)
       }
     }
-    let subsets = groups.keys.sorted().map { ports -> JSONValue in
-      let group = groups[ports] ?? Addresses()
-      var subset = JSONObject()
-      for (name, list) in [("addresses", group.ready), ("notReadyAddresses", group.unready)]
-      where !list.isEmpty {
-        subset[name] = .array(list.sorted { $0.address < $1.address }.map(\.json))
+    let subsets = groups.sorted { $0.key < $1.key }.map { ports, group in
+      CoreV1.EndpointSubset {
+        $0.addresses = group.ready.sorted { $0.ip < $1.ip }
+        $0.notReadyAddresses = group.unready.sorted { $0.ip < $1.ip }
+        $0.ports = ports.ports.map(port)
       }
-      if !ports.ports.isEmpty { subset["ports"] = .array(ports.ports.map(port)) }
-      return .object(subset)
     }
     return (subsets, all.count > addressesMax)
   }
 
-  private static func entry(_ pod: StoredObject, _ address: String, hostname: String?) -> JSONValue
+  private static func entry(_ pod: StoredObject, _ address: String, hostname: String?)
+    -> CoreV1.EndpointAddress
   {
-    var entry = JSONObject()
-    entry["ip"] = .string(address)
-    entry["hostname"] = hostname.map(JSONValue.string)
-    if let node = pod.pod?.node, !node.isEmpty { entry["nodeName"] = .string(node) }
-    entry["targetRef"] = [
-      "kind": "Pod", "namespace": .string(pod.meta.namespace), "name": .string(pod.meta.name),
-      "uid": .string(pod.meta.uid),
-    ]
-    return .object(entry)
+    CoreV1.EndpointAddress {
+      ($0.ip, $0.hostname) = (address, hostname ?? "")
+      if let node = pod.pod?.node, !node.isEmpty { $0.nodeName = node }
+      $0.targetRef = ServicePods.reference(to: pod)
+    }
   }
 
-  /// Here a port without a name says none.
-  private static func port(_ port: EndpointPort) -> JSONValue {
-    var json = port.json.object ?? JSONObject()
-    if port.name.isEmpty { json["name"] = nil }
-    return .object(json)
+  private static func port(_ port: EndpointPort) -> CoreV1.EndpointPort {
+    CoreV1.EndpointPort {
+      ($0.name, $0.protocol, $0.port) = (port.name, port.transport, port.number)
+      $0.appProtocol = port.application
+    }
   }
 }

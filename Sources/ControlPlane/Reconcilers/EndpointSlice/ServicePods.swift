@@ -9,16 +9,17 @@ import ReconcilerKit
 struct ServicePods {
   let service: StoredObject
   let key: ObjectKey
-  private let spec: JSONObject
+  private let spec: CoreV1.ServiceSpec
   private let selector: LabelSelector
 
   static let headlessLabel = "service.kubernetes.io/headless"
 
   /// Nil for what is no Service with a selector: others say where such a one leads.
   init?(_ service: StoredObject) {
-    guard let key = service.objectKey, key.kind == .service,
-      let spec = service.json["spec"]?.object, spec["type"]?.string != "ExternalName"
-    else { return nil }
+    let spec = CoreV1.Service(service).spec
+    guard let key = service.objectKey, key.kind == .service, spec.type != "ExternalName" else {
+      return nil
+    }
     selector = service.selector
     guard !selector.isNothing else { return nil }
     self.service = service
@@ -26,15 +27,11 @@ struct ServicePods {
     self.spec = spec
   }
 
-  var publishesNotReady: Bool { spec["publishNotReadyAddresses"]?.bool == true }
-  var isHeadless: Bool { spec["clusterIP"]?.string == "None" }
-  var ports: [JSONValue] { spec["ports"]?.array ?? [] }
+  var publishesNotReady: Bool { spec.publishNotReadyAddresses }
+  var isHeadless: Bool { spec.clusterIP == "None" }
 
-  /// `IPv4`, `IPv6`; IPv4 where the Service does not say.
-  var families: [String] {
-    let families = (spec["ipFamilies"]?.array ?? []).compactMap(\.string)
-    return families.isEmpty ? ["IPv4"] : families
-  }
+  /// The Service's IP families, by default IPv4.
+  var families: [String] { spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies }
 
   /// Returns the selected pods that have an address and have not ended, sorted by name.
   func pods(in view: ClusterView) -> [StoredObject] {
@@ -51,10 +48,17 @@ struct ServicePods {
   }
 
   static func addresses(of pod: StoredObject) -> [String] {
-    let status = pod.json["status"]
-    let all = (status?["podIPs"]?.array ?? []).compactMap { $0["ip"]?.string }
-    if !all.isEmpty { return all }
-    return status?["podIP"]?.string.map { [$0] }?.filter { !$0.isEmpty } ?? []
+    let status = CoreV1.Pod(pod).status
+    let all = status.podIPs.map(\.ip)
+    return (all.isEmpty ? [status.podIP] : all).filter { !$0.isEmpty }
+  }
+
+  static func reference(to pod: StoredObject) -> CoreV1.ObjectReference {
+    CoreV1.ObjectReference {
+      ($0.kind, $0.namespace, $0.name, $0.uid) = (
+        "Pod", pod.meta.namespace, pod.meta.name, pod.meta.uid
+      )
+    }
   }
 
   /// The pod's first address of a family.
@@ -66,58 +70,47 @@ struct ServicePods {
 
   /// A pod has a name of its own within the Service that its `subdomain` names.
   func hostname(of pod: StoredObject) -> String? {
-    let spec = pod.json["spec"]
-    guard let name = spec?["hostname"]?.string, !name.isEmpty else { return nil }
-    return spec?["subdomain"]?.string == key.name ? name : nil
+    let spec = CoreV1.Pod(pod).spec
+    return !spec.hostname.isEmpty && spec.subdomain == key.name ? spec.hostname : nil
   }
 
   /// The numbers that the Service's ports have on a pod: a port with a name that the pod does not
   /// know is left out (endpoint-slice-controller FindPort).
   func ports(on pod: StoredObject) -> [EndpointPort] {
     var named: [[String]: Int64]?
-    return ports.compactMap { port in
-      let transport = port["protocol"]?.string ?? "TCP"
+    return spec.ports.compactMap { port in
+      let transport = port.protocol.isEmpty ? "TCP" : port.protocol
       let number: Int64?
-      switch IntOrString(json: port["targetPort"]) {
+      switch port.targetPort {
       case .int(let value) where value != 0: number = Int64(value)
       case .string(let name):
         named = named ?? Self.namedPorts(of: pod)
         number = named?[[name, transport]]
-      case .int, nil: number = port["port"]?.int64
+      case .int, nil: number = port.port == 0 ? nil : port.port
       }
       return number.map {
         EndpointPort(
-          name: port["name"]?.string ?? "", number: $0, transport: transport,
-          application: port["appProtocol"]?.string)
+          name: port.name, number: $0, transport: transport, application: port.appProtocol)
       }
     }
   }
 
   /// A pod's port numbers by name and protocol. The first port with a name wins.
   private static func namedPorts(of pod: StoredObject) -> [[String]: Int64] {
-    let spec = pod.json["spec"]
-    let sidecars = (spec?["initContainers"]?.array ?? []).filter {
-      $0["restartPolicy"]?.string == "Always"
-    }
+    let spec = CoreV1.Pod(pod).spec
     var numbers: [[String]: Int64] = [:]
-    for container in ((spec?["containers"]?.array ?? []) + sidecars).reversed() {
-      for port in (container["ports"]?.array ?? []).reversed() {
-        guard let name = port["name"]?.string else { continue }
-        numbers[[name, port["protocol"]?.string ?? "TCP"]] = port["containerPort"]?.int64
-      }
+    for port in (spec.containers + spec.sidecars).flatMap(\.ports).reversed()
+    where !port.name.isEmpty {
+      numbers[[port.name, port.protocol.isEmpty ? "TCP" : port.protocol]] = port.containerPort
     }
     return numbers
   }
 
   /// Labels of what is made for the Service: its own, and whether it has an address.
-  func labels(_ own: [(String, String)]) -> JSONObject {
-    var labels = JSONObject()
-    for (name, value) in service.meta.labels.sorted(by: { $0.key < $1.key })
-    where name != Self.headlessLabel {
-      labels[name] = .string(value)
-    }
-    if isHeadless { labels[Self.headlessLabel] = "" }
-    for (name, value) in own { labels[name] = .string(value) }
+  func labels(_ own: [(String, String)]) -> StringMap {
+    var labels = StringMap(service.meta.labels)
+    labels[Self.headlessLabel] = isHeadless ? "" : nil
+    for (name, value) in own { labels[name] = value }
     return labels
   }
 
@@ -152,23 +145,18 @@ struct EndpointPort: Hashable {
   let transport: String
   let application: String?
 
-  /// discovery/v1 EndpointPort.
-  var json: JSONValue {
-    var port: JSONObject = JSONObject([
-      .init(name: "name", value: .string(name)),
-      .init(name: "protocol", value: .string(transport)),
-      .init(name: "port", value: .number(number)),
-    ])
-    if let application { port["appProtocol"] = .string(application) }
-    return .object(port)
+  var view: DiscoveryV1.EndpointPort {
+    DiscoveryV1.EndpointPort {
+      ($0.name, $0.protocol, $0.port, $0.appProtocol) = (name, transport, number, application)
+    }
   }
 
-  /// Nil for one that says no number.
-  init?(_ json: JSONValue) {
-    guard let number = json["port"]?.int64 else { return nil }
+  /// Returns nil for a port without a number.
+  init?(_ port: DiscoveryV1.EndpointPort) {
+    guard let number = port.port else { return nil }
     self.init(
-      name: json["name"]?.string ?? "", number: number,
-      transport: json["protocol"]?.string ?? "TCP", application: json["appProtocol"]?.string)
+      name: port.name ?? "", number: number, transport: port.protocol ?? "TCP",
+      application: port.appProtocol)
   }
 
   init(name: String, number: Int64, transport: String, application: String?) {

@@ -16,21 +16,23 @@ struct SlicePacking {
     let object: StoredObject
     let key: ObjectKey
     /// The labels that the slices inherit.
-    let labels: JSONObject
+    let labels: StringMap
     /// The name by which their reconciler knows the slices as its own.
     let manager: String
     /// The group of each pod by its uid, for a Service with `TrafficWeights`.
     var groups: [String: String] = [:]
   }
 
+  typealias Endpoint = DiscoveryV1.Endpoint
+
   private let owner: Owner
   private let family: String
   private let slices: [StoredObject]
-  private let wanted: [EndpointPorts: [JSONObject]]
+  private let wanted: [EndpointPorts: [Endpoint]]
 
   init(
     _ owner: Owner, family: String, slices: [StoredObject],
-    wanted: [EndpointPorts: [JSONObject]]
+    wanted: [EndpointPorts: [Endpoint]]
   ) {
     self.owner = owner
     self.family = family
@@ -41,7 +43,7 @@ struct SlicePacking {
   /// One slice as it is and as it is to be.
   private struct Draft {
     let old: StoredObject
-    var endpoints: [JSONObject]
+    var endpoints: [Endpoint]
     /// Its content changes, not only what it says of the Service.
     var isChanged: Bool
   }
@@ -57,7 +59,7 @@ struct SlicePacking {
     if sets.isEmpty { sets = [EndpointPorts([])] }
     var steps: [Step] = []
     var emptied: [StoredObject] = []
-    var unplaced: [(endpoints: [JSONObject], ports: EndpointPorts)] = []
+    var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
     var isAlone = wanted.isEmpty
     for ports in sets {
       var drafts = self.drafts(groups[ports] ?? [], wanted[ports] ?? [])
@@ -83,26 +85,26 @@ struct SlicePacking {
   }
 
   private static func ports(of slice: StoredObject) -> EndpointPorts {
-    EndpointPorts((slice.json["ports"]?.array ?? []).compactMap(EndpointPort.init))
+    EndpointPorts(DiscoveryV1.EndpointSlice(slice).ports.compactMap(EndpointPort.init))
   }
 
   /// Pods on a host's network share an address, and a hand-written endpoint may name no pod.
-  private static func identity(of endpoint: JSONObject) -> [String?] {
-    [endpoint["targetRef"]?["uid"]?.string, endpoint["addresses"]?[0]?.string]
+  private static func identity(of endpoint: Endpoint) -> [String?] {
+    [endpoint.targetRef?.uid, endpoint.addresses.first]
   }
 
   /// What stays where it is, as it is to be.
-  private func drafts(_ slices: [StoredObject], _ wanted: [JSONObject]) -> [Draft] {
+  private func drafts(_ slices: [StoredObject], _ wanted: [Endpoint]) -> [Draft] {
     var unplaced = Dictionary(wanted.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
-      let present = (slice.json["endpoints"]?.array ?? []).compactMap(\.object)
+      let present = DiscoveryV1.EndpointSlice(slice).endpoints
       let kept = present.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
       return Draft(old: slice, endpoints: kept, isChanged: kept != present)
     }
   }
 
   /// Adds what no draft has; gives what needs new slices.
-  private func fill(_ drafts: inout [Draft], with wanted: [JSONObject]) -> [[JSONObject]] {
+  private func fill(_ drafts: inout [Draft], with wanted: [Endpoint]) -> [[Endpoint]] {
     let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
     var rest = wanted.filter { !placed.contains(Self.identity(of: $0)) }[...]
     for place in drafts.indices where drafts[place].isChanged && !rest.isEmpty {
@@ -110,7 +112,7 @@ struct SlicePacking {
       drafts[place].endpoints += rest.prefix(room)
       rest = rest.dropFirst(room)
     }
-    var added: [[JSONObject]] = []
+    var added: [[Endpoint]] = []
     while rest.count >= Self.endpointsMax {
       added.append(Array(rest.prefix(Self.endpointsMax)))
       rest = rest.dropFirst(Self.endpointsMax)
@@ -132,55 +134,52 @@ struct SlicePacking {
   // MARK: - Writes
 
   private func update(_ draft: Draft) -> Step? {
-    var json = draft.old.json
-    if draft.isChanged { json["endpoints"] = .array(draft.endpoints.map(JSONValue.object)) }
-    json = described(json)
+    var slice = DiscoveryV1.EndpointSlice(draft.old)
+    if draft.isChanged { slice.endpoints = draft.endpoints }
+    let json = described(slice)
     guard !draft.old.isSame(as: json) else { return nil }
     return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
   }
 
   private func refill(
-    _ slice: StoredObject, with endpoints: [JSONObject], _ ports: EndpointPorts
+    _ slice: StoredObject, with endpoints: [Endpoint], _ ports: EndpointPorts
   ) -> Step {
-    var json = slice.json
-    json["endpoints"] = .array(endpoints.map(JSONValue.object))
-    json["ports"] = .array(ports.ports.map(\.json))
-    return Step([.update(from: slice, to: described(json))], guards: [.exists(owner.object)])
+    var updated = DiscoveryV1.EndpointSlice(slice)
+    (updated.endpoints, updated.ports) = (endpoints, ports.ports.map(\.view))
+    return Step([.update(from: slice, to: described(updated))], guards: [.exists(owner.object)])
   }
 
   private func creation(
-    _ endpoints: [JSONObject], _ ports: EndpointPorts, _ random: inout PRNG
+    _ endpoints: [Endpoint], _ ports: EndpointPorts, _ random: inout PRNG
   ) -> Step {
     let base = "\(owner.key.name)-"
-    var json = JSONObject()
-    json["metadata"] = [
-      "name": .string(ObjectNames.generated(base, &random)), "generateName": .string(base),
-      "namespace": .string(owner.key.namespace),
-    ]
-    json["addressType"] = .string(family)
-    json["endpoints"] = .array(endpoints.map(JSONValue.object))
-    json["ports"] = .array(ports.ports.map(\.json))
-    return Step([.create(.endpointSlice, described(json))], guards: [.exists(owner.object)])
+    var slice = DiscoveryV1.EndpointSlice.empty
+    slice.metadata.name = ObjectNames.generated(base, &random)
+    slice.metadata.generateName = base
+    slice.metadata.namespace = owner.key.namespace
+    (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))
+    return Step([.create(.endpointSlice, described(slice))], guards: [.exists(owner.object)])
   }
 
-  /// Gives a slice the labels, the owner and the groups that it is to have.
-  private func described(_ json: JSONObject) -> JSONObject {
-    var json = json
+  /// Returns the slice with its labels, its owner and its groups.
+  private func described(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
+    var slice = slice
     var labels = owner.labels
-    labels[EndpointSliceReconciler.managerLabel] = .string(owner.manager)
-    labels[EndpointSliceReconciler.serviceLabel] = .string(owner.key.name)
+    labels[EndpointSliceReconciler.managerLabel] = owner.manager
+    labels[EndpointSliceReconciler.serviceLabel] = owner.key.name
     let reference = OwnerReference.controller(owner.object, owner.key)
-    if ObjectMeta(of: json).owners != [reference] { json = json.adding(owner: reference) }
-    json.edit("metadata") { meta in
-      if meta["labels"]?.object != labels { meta["labels"] = .object(labels) }
+    if slice.metadata.ownerReferences.map(OwnerReference.init) != [reference] {
+      slice.json = slice.json.adding(owner: reference)
     }
-    json.annotate(EndpointsRecord.groupsAnnotation, groups(in: json))
-    return json
+    if slice.metadata.labels != labels { slice.metadata.labels = labels }
+    let groups = groups(in: slice)
+    slice.metadata.annotations[EndpointsRecord.groupsAnnotation] = groups
+    return slice.json
   }
 
-  private func groups(in slice: JSONObject) -> String? {
+  private func groups(in slice: DiscoveryV1.EndpointSlice) -> String? {
     guard !owner.groups.isEmpty else { return nil }
-    let uids = (slice["endpoints"]?.array ?? []).map { $0["targetRef"]?["uid"]?.string ?? "" }
-    return uids.map { owner.groups[$0] ?? "" }.joined(separator: ",")
+    return slice.endpoints.map { owner.groups[$0.targetRef?.uid ?? ""] ?? "" }.joined(
+      separator: ",")
   }
 }

@@ -133,11 +133,6 @@ public struct GarbageCollector: Reconciler {
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    var object = owner.json
-    object.edit("metadata") { meta in
-      let rest = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
-      meta["finalizers"] = rest.isEmpty ? nil : .array(rest)
-    }
-    return Plan([Step([.update(from: owner, to: object)])])
+    return Plan([Step([.free(owner, of: finalizer)])])
   }
 }

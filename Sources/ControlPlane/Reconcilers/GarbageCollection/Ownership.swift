@@ -89,15 +89,10 @@ struct Ownership {
 
   /// The object blocks none of its owners any more.
   private func unblocking() -> Plan {
-    var rest = object.json
-    rest.edit("metadata") { meta in
-      let owners = (meta["ownerReferences"]?.array ?? []).map { owner -> JSONValue in
-        guard var owner = owner.object else { return owner }
-        owner["blockOwnerDeletion"] = false
-        return .object(owner)
-      }
-      meta["ownerReferences"] = .array(owners)
-    }
-    return Plan([Step([.update(from: object, to: rest)])])
+    var updated = Common.Object(object)
+    var owners = updated.metadata.ownerReferences
+    for index in owners.indices { owners[index].blockOwnerDeletion = false }
+    updated.metadata.ownerReferences = owners
+    return Plan([Step([.update(from: object, to: updated.json)])])
   }
 }

@@ -36,16 +36,16 @@ struct IngressPlacement {
   static func recordName(namespace: String, name: String) -> String { "\(namespace).\(name)" }
 
   static func addresses(of node: StoredObject) -> [String] {
-    let all = node.json["status"]?["addresses"]?.array ?? []
-    let type: JSONValue = all.contains { $0["type"] == "ExternalIP" } ? "ExternalIP" : "InternalIP"
-    return all.filter { $0["type"] == type }.compactMap { $0["address"]?.string }
+    let all = CoreV1.Node(node).status.addresses
+    let type = all.contains { $0.type == "ExternalIP" } ? "ExternalIP" : "InternalIP"
+    return all.filter { $0.type == type }.map(\.address)
   }
 
   /// Another controller may serve an Ingress without any class, so this speaks only where none is
   /// in sight.
   private mutating func noteMissingClass(of ingress: StoredObject, in view: ClusterView) {
     let classes = view.objects(IngressClasses.kind)
-    let isTaken = ingress.json["status"]?["loadBalancer"]?["ingress"]?[0] != nil
+    let isTaken = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty
     guard !isTaken, classes.allSatisfy(IngressClasses.isOwn) else { return }
     let lack =
       IngressClasses.name(in: ingress.json).map { "the IngressClass \($0) does not exist" }

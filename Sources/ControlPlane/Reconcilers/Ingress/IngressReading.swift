@@ -16,7 +16,7 @@ struct IngressReading {
   private let view: ClusterView
   /// Many paths or certificates can name the same large object, so each is read once.
   private var services: [String: BackendService] = [:]
-  private var secretData: [String: JSONValue] = [:]
+  private var secretData: [String: StringMap] = [:]
   /// A lower bound on the size of `record.certificates`.
   private var certificateBytes = 0
 
@@ -29,19 +29,17 @@ struct IngressReading {
   init(_ ingress: StoredObject, in view: ClusterView) {
     (namespace, self.view) = (ingress.meta.namespace, view)
     record = IngressRecord(seniority: ingress.createRevision, routes: [])
-    let spec = ingress.json["spec"]
-    let rules = spec?["rules"]?.array ?? []
+    let spec = NetworkingV1.Ingress(ingress).spec
+    let rules = spec.rules
     for rule in rules {
-      for path in rule["http"]?["paths"]?.array ?? [] {
-        read(path: path, host: rule["host"]?.string ?? "")
-      }
+      for path in rule.http?.paths ?? [] { read(path, host: rule.host) }
     }
-    let hosts = rules.isEmpty ? [""] : Set(rules.map { $0["host"]?.string ?? "" }).sorted()
-    if let json = spec?["defaultBackend"], !json.isNull {
-      let backend = resolve(json)
+    let hosts = rules.isEmpty ? [""] : Set(rules.map(\.host)).sorted()
+    if let fallback = spec.defaultBackend {
+      let backend = resolve(fallback)
       record.routes += hosts.map { IngressRoute(host: $0, .rest, to: backend) }
     }
-    for entry in spec?["tls"]?.array ?? [] where certificateBytes <= Self.recordBytesMax {
+    for entry in spec.tls where certificateBytes <= Self.recordBytesMax {
       read(tls: entry, ruleHosts: hosts)
     }
     read(annotationsOf: ingress)
@@ -54,33 +52,22 @@ struct IngressReading {
     }
   }
 
-  /// Tells whether an Ingress names this Service or Secret of its namespace.
-  static func mentions(_ key: ObjectKey, in ingress: StoredObject) -> Bool {
-    let spec = ingress.json["spec"]
-    if key.kind == .secret {
-      return (spec?["tls"]?.array ?? []).contains { $0["secretName"]?.string == key.name }
-    }
-    let paths = (spec?["rules"]?.array ?? []).flatMap { $0["http"]?["paths"]?.array ?? [] }
-    let backends = paths.map { $0["backend"] } + [spec?["defaultBackend"]]
-    return backends.contains { $0?["service"]?["name"]?.string == key.name }
-  }
-
-  private mutating func read(path json: JSONValue, host: String) {
-    let path = json["path"]?.string ?? ""
+  private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
+    let path = entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
       return note(.badPath, "ignoring a path longer than \(Self.pathBytesMax) bytes: \(path)")
     }
     if path.contains(where: "*(".contains) {
       note(.badPath, "the path \(path) is matched literally, not as a pattern")
     }
-    let backend = resolve(json["backend"] ?? .null)
+    let backend = resolve(entry.backend)
     record.routes.append(
       IngressRoute(
-        host: host, json["pathType"] == "Exact" ? .exact(path) : .prefix(path), to: backend))
+        host: host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: backend))
   }
 
-  private mutating func resolve(_ backend: JSONValue) -> IngressRoute.Backend? {
-    guard let name = backend["service"]?["name"]?.string else {
+  private mutating func resolve(_ backend: NetworkingV1.IngressBackend) -> IngressRoute.Backend? {
+    guard let name = backend.service?.name, let target = backend.service?.port else {
       return refuse("resource backends are not supported; use a Service backend")
     }
     guard let object = view[ObjectKey(.service, namespace: namespace, name: name)] else {
@@ -94,39 +81,36 @@ struct IngressReading {
         "service/\(name) has the unsupported type ExternalName; "
           + "use a Service with an EndpointSlice")
     }
-    let portName = backend["service"]?["port"]?["name"] ?? ""
-    let wanted = portName == "" ? backend["service"]?["port"]?["number"] ?? "" : portName
+    let wanted = target.name.isEmpty ? IntOrString.int(Int32(target.number)) : .string(target.name)
     guard let port = service.ports[wanted] else {
-      return refuse(
-        "service/\(name) has no TCP port \(wanted.string ?? wanted.text()); it has \(service.portList)"
-      )
+      return refuse("service/\(name) has no TCP port \(wanted); it has \(service.portList)")
     }
-    let spoken = port["appProtocol"]?.string?.lowercased() ?? ""
+    let spoken = port.appProtocol?.lowercased() ?? ""
     guard !["https", "kubernetes.io/wss"].contains(spoken) else {
       return refuse(
         "service/\(name) uses TLS on that port, but an Ingress cannot specify a CA to verify it; "
           + "use a port without TLS, or a Service of type LoadBalancer")
     }
     return IngressRoute.Backend(
-      service: ServiceName(namespace: namespace, name: name), port: port["name"]?.string ?? "",
+      service: ServiceName(namespace: namespace, name: name), port: port.name,
       scheme: ["kubernetes.io/h2c", "grpc"].contains(spoken) ? .h2c : .http)
   }
 
-  private mutating func read(tls entry: JSONValue, ruleHosts: [String]) {
-    guard let name = entry["secretName"]?.string, !name.isEmpty else { return }
+  private mutating func read(tls entry: NetworkingV1.IngressTLS, ruleHosts: [String]) {
+    let name = entry.secretName
+    guard !name.isEmpty else { return }
     guard let secret = view[ObjectKey(.secret, namespace: namespace, name: name)] else {
       return note(.badCertificate, "secret/\(name) does not exist in the namespace \(namespace)")
     }
-    let data = secretData[name] ?? secret.json["data"] ?? .null
+    let data = secretData[name] ?? CoreV1.Secret(secret).data
     secretData[name] = data
-    guard let chain = data["tls.crt"]?.string, let key = data["tls.key"]?.string,
+    guard let chain = data["tls.crt"], let key = data["tls.key"],
       chain.utf8.count + key.utf8.count <= Self.secretBytesMax
     else {
       return note(
         .badCertificate, "secret/\(name) must contain tls.crt and tls.key, at most 48 KiB in total")
     }
-    let named = (entry["hosts"]?.array ?? []).compactMap(\.string)
-    let hosts = named.isEmpty ? ruleHosts : named
+    let hosts = entry.hosts.isEmpty ? ruleHosts : entry.hosts
     certificateBytes += hosts.reduce(chain.utf8.count + key.utf8.count) { $0 + $1.utf8.count + 1 }
     record.certificates.append(.init(secret: name, hosts: hosts, chain: chain, key: key))
   }
@@ -176,17 +160,19 @@ private struct BackendService {
   let refusal: String?
   let isExternalName: Bool
   /// The TCP ports, by number and by name.
-  private(set) var ports: [JSONValue: JSONValue] = [:]
+  private(set) var ports: [IntOrString: CoreV1.ServicePort] = [:]
   /// The first numbers of these ports, for a message.
   let portList: String
 
   init(_ service: JSONObject) {
     refusal = IngressAnnotations(of: service).refusal
-    isExternalName = service["spec"]?["type"] == "ExternalName"
-    let all = (service["spec"]?["ports"]?.array ?? []).filter { $0["protocol"] ?? "TCP" == "TCP" }
+    let spec = CoreV1.Service(service).spec
+    isExternalName = spec.type == "ExternalName"
+    let all = spec.ports.filter { $0.protocol == "TCP" || $0.protocol.isEmpty }
     for port in all.reversed() {
-      for case let key? in [port["port"], port["name"]] where key != "" { ports[key] = port }
+      ports[.int(Int32(port.port))] = port
+      if !port.name.isEmpty { ports[.string(port.name)] = port }
     }
-    portList = all.isEmpty ? "none" : listed(all.compactMap { $0["port"]?.text() }).truncated()
+    portList = all.isEmpty ? "none" : listed(all.map { String($0.port) }).truncated()
   }
 }

@@ -34,8 +34,7 @@ public struct IngressReconciler: Reconciler {
       if new == nil { return all + [.key(.actualIngress(key.name))] }
       return view.objects(.ingress).isEmpty || Self.isAlike(old, object) ? [] : all
     case .object(let key) where key.kind == .service || key.kind == .secret:
-      return view.objects(.ingress, in: key.namespace)
-        .filter { IngressReading.mentions(key, in: $0) }.map { .key($0.key) }
+      return view.members(of: .ingresses(naming: key)).map { .key($0.key) }
     case .actualProxy: return old == nil ? all : []
     case .desiredIngress(let node, let name):
       return Self.key(ofRecord: name) + [.key(.actualIngress(node))]
@@ -110,22 +109,22 @@ public struct IngressReconciler: Reconciler {
     }
   }
 
-  private static func published(in ingress: StoredObject) -> [JSONValue] {
-    ingress.json["status"]?["loadBalancer"]?["ingress"]?.array ?? []
-  }
-
   private static func publish(_ addresses: [String], in ingress: StoredObject) -> [Step] {
-    let entries: [JSONValue] = addresses.map { ["ip": .string($0)] }
-    guard entries != published(in: ingress) else { return [] }
-    var json = ingress.json
-    json["status"] = ["loadBalancer": entries.isEmpty ? [:] : ["ingress": .array(entries)]]
-    return [Step([.updateStatus(from: ingress, to: json)])]
+    let entries = addresses.map { address in
+      NetworkingV1.IngressLoadBalancerIngress { $0.ip = address }
+    }
+    var updated = NetworkingV1.Ingress(ingress)
+    guard entries != updated.status.loadBalancer.ingress else { return [] }
+    updated.status.loadBalancer.ingress = entries
+    return [Step([.updateStatus(from: ingress, to: updated.json)])]
   }
 
   /// Any other address was written by the controller that has taken the Ingress over.
   private static func showsOnlyNodes(_ ingress: StoredObject, in view: ClusterView) -> Bool {
     let own = Set(view.objects(.node).flatMap(IngressPlacement.addresses))
-    return published(in: ingress).allSatisfy { own.contains($0["ip"]?.string ?? "") }
+    return NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.allSatisfy {
+      own.contains($0.ip)
+    }
   }
 
   /// Removes the records of a node that is gone, and the report of one that has no records.

@@ -19,11 +19,11 @@ struct JobEnd {
 
   /// Fails for a Job that has not finished.
   init?(_ job: StoredObject) {
-    let conditions = Conditions(job.json["status"])
-    guard let result = Result.allCases.first(where: { conditions.holds($0.rawValue) }) else {
+    let conditions = BatchV1.Job(job).status.conditions
+    guard let result = Result.allCases.first(where: { conditions.isTrue($0.rawValue) }) else {
       return nil
     }
     self.result = result
-    time = conditions[result.rawValue]?.time("lastTransitionTime")
+    time = conditions[result.rawValue]?.lastTransitionTime
   }
 }

@@ -25,24 +25,23 @@ struct JobLedger {
   }
 
   /// Reads a status, and counts the listed pods whose uids are no longer among `tracked`.
-  init(_ status: JSONValue?, of spec: JobSpec, tracked: Set<String>) {
-    func column(_ name: String) -> Column {
-      let uids = status?["uncountedTerminatedPods"]?[name]?.array?.compactMap(\.string) ?? []
+  init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
+    func column(_ count: Int64, _ uids: [String]) -> Column {
       let listed = uids.filter(tracked.contains)
-      let counted = (status?.count(name) ?? 0) + Int64(uids.count - listed.count)
-      return Column(counted: counted, listed: listed)
-    }
-    func indexes(_ name: String) -> JobIndexes {
-      JobIndexes(stored: status?[name]?.string, completions: spec.indexCount ?? 0)
+      return Column(counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
     }
     self.spec = spec
-    (succeeded, failed) = (column("succeeded"), column("failed"))
-    (completedIndexes, failedIndexes) = (indexes("completedIndexes"), indexes("failedIndexes"))
+    let uncounted = status.uncountedTerminatedPods ?? .empty
+    succeeded = column(status.succeeded, uncounted.succeeded)
+    failed = column(status.failed, uncounted.failed)
+    completedIndexes = JobIndexes(
+      stored: status.completedIndexes, completions: spec.indexCount ?? 0)
+    failedIndexes = JobIndexes(stored: status.failedIndexes, completions: spec.indexCount ?? 0)
   }
 
   var successCount: Int64 { spec.indexCount == nil ? succeeded.total : completedIndexes.count }
 
-  /// Tells whether an index has succeeded, or failed for good.
+  /// Returns whether an index has succeeded or permanently failed.
   func isSettled(_ index: Int64) -> Bool {
     completedIndexes.contains(index) || failedIndexes.contains(index)
   }
@@ -59,17 +58,16 @@ struct JobLedger {
   }
 
   /// Pods beyond one burst are left out. They keep their finalizer, and so are listed later.
-  func write(into status: inout JSONObject) {
-    var lists = JSONObject()
-    for (name, column) in [("succeeded", succeeded), ("failed", failed)] {
-      status.setCount(name, min(column.counted, Int64(Int32.max)))
-      let uids = Array(column.listed.prefix(PodControl.burst))
-      if !uids.isEmpty { lists[name] = .strings(uids) }
+  func write(into status: inout BatchV1.JobStatus) {
+    status.succeeded = min(succeeded.counted, Int64(Int32.max))
+    status.failed = min(failed.counted, Int64(Int32.max))
+    status.uncountedTerminatedPods = BatchV1.UncountedTerminatedPods {
+      $0.succeeded = Array(succeeded.listed.prefix(PodControl.burst))
+      $0.failed = Array(failed.listed.prefix(PodControl.burst))
     }
-    status["uncountedTerminatedPods"] = .object(lists)
     guard spec.indexCount != nil else { return }
-    status.setCount("succeeded", successCount)
-    status["completedIndexes"] = successCount == 0 ? nil : .string(completedIndexes.text)
-    if spec.backoffLimitPerIndex != nil { status["failedIndexes"] = .string(failedIndexes.text) }
+    status.succeeded = successCount
+    status.completedIndexes = completedIndexes.text
+    if spec.backoffLimitPerIndex != nil { status.failedIndexes = failedIndexes.text }
   }
 }

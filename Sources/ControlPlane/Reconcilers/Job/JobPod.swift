@@ -61,12 +61,12 @@ struct JobPod {
   }
 
   var restartCount: Int64 {
-    Self.containers(of: object).reduce(0) { $0 + ($1.count("restartCount") ?? 0) }
+    Self.containers(of: object).reduce(0) { $0 + max(0, $1.restartCount) }
   }
 
   /// The best that the pod tells of when it ended: not every pod that fails has run.
   var endTime: WallTime? {
-    let ends = Self.containers(of: object).map { $0["state"]?["terminated"]?.time("finishedAt") }
+    let ends = Self.containers(of: object).map { $0.state.terminated?.finishedAt }
     if !ends.contains(nil), let last = ends.compactMap(\.self).max() { return last }
     let grace = max(0, object.meta.deletionGraceSeconds ?? 0)
     return object.meta.deletionTime?.adding(seconds: -grace) ?? object.pod?.readySince
@@ -74,8 +74,9 @@ struct JobPod {
   }
 
   /// Returns the statuses of a pod's containers, then those of its init containers.
-  static func containers(of pod: StoredObject) -> [JSONValue] {
-    ["containerStatuses", "initContainerStatuses"].flatMap { pod.json["status"]?[$0]?.array ?? [] }
+  static func containers(of pod: StoredObject) -> [CoreV1.ContainerStatus] {
+    let status = CoreV1.Pod(pod).status
+    return status.containerStatuses + status.initContainerStatuses
   }
 
   private static func number(_ annotation: String, of pod: StoredObject) -> Int64? {

@@ -6,35 +6,37 @@ import ReconcilerKit
 extension JobProgress {
   /// Returns the write of the Job's status with its event; nil where the status is as it should be.
   func statusStep() -> Step? {
-    var object = job.json
-    let event = object.edit("status") { status in
-      ledger.write(into: &status)
-      countPods(in: &status)
-      // A suspended Job of no completions finishes without ever having been active.
-      if let start = startTime ?? (verdict == nil ? nil : now) {
-        status["startTime"] = .string(start.rfc3339)
-      }
-      guard let verdict else { return stateSuspension(in: &status) }
-      return state(verdict, in: &status)
-    }
-    return job.isSame(as: object) ? nil : Step([.updateStatus(from: job, to: object)], event: event)
+    var status = BatchV1.Job(job).status
+    ledger.write(into: &status)
+    countPods(in: &status)
+    // A suspended Job of no completions finishes without ever having been active.
+    if let start = startTime ?? (verdict == nil ? nil : now) { status.startTime = start }
+    let event = if let verdict { state(verdict, in: &status) } else { stateSuspension(in: &status) }
+    return step(writing: status, event: event)
   }
 
-  /// Returns the write of the numbers of living pods alone, for a Job that is being deleted.
+  /// Returns the step that updates only the pod counts, for a Job that is being deleted.
   func countStep() -> Step? {
-    var object = job.json
-    object.edit("status") { countPods(in: &$0) }
-    return job.isSame(as: object) ? nil : Step([.updateStatus(from: job, to: object)])
+    var status = BatchV1.Job(job).status
+    countPods(in: &status)
+    return step(writing: status)
   }
 
-  private func countPods(in status: inout JSONObject) {
-    status.setCount("active", Int64(pods.count(where: \.isActive)))
-    status["ready"] = .number(Int64(pods.count { $0.isActive && $0.object.pod?.isReady == true }))
-    status["terminating"] = .number(Int64(pods.count(where: \.isTerminating)))
+  private func step(writing status: BatchV1.JobStatus, event: EventNote? = nil) -> Step? {
+    var updated = BatchV1.Job(job)
+    updated.status = status
+    if job.isSame(as: updated.json) { return nil }
+    return Step([.updateStatus(from: job, to: updated.json)], event: event)
   }
 
-  private func stateSuspension(in status: inout JSONObject) -> EventNote? {
-    guard spec.isSuspended != conditions.holds("Suspended") else { return nil }
+  private func countPods(in status: inout BatchV1.JobStatus) {
+    status.active = Int64(pods.count(where: \.isActive))
+    status.ready = Int64(pods.count { $0.isActive && $0.object.pod?.isReady == true })
+    status.terminating = Int64(pods.count(where: \.isTerminating))
+  }
+
+  private func stateSuspension(in status: inout BatchV1.JobStatus) -> EventNote? {
+    guard spec.isSuspended != conditions.isTrue("Suspended") else { return nil }
     let reason = spec.isSuspended ? "Suspended" : "Resumed"
     let message = "Job \(reason.lowercased())"
     put(.init("Suspended", spec.isSuspended ? "True" : "False", "Job\(reason)", message), &status)
@@ -42,7 +44,7 @@ extension JobProgress {
   }
 
   /// The final condition follows the interim one when every pod has stopped and is counted.
-  private func state(_ verdict: Verdict, in status: inout JSONObject) -> EventNote? {
+  private func state(_ verdict: Verdict, in status: inout BatchV1.JobStatus) -> EventNote? {
     let (reason, message) = (verdict.reason, verdict.message)
     if announcedVerdict == nil {
       put(.init(verdict.result.interimCondition, "True", reason, message), &status)
@@ -56,21 +58,16 @@ extension JobProgress {
     case .failed: return EventNote(regarding: job, type: .warning, reason: reason, message: message)
     case .complete:
       // The clock of the leader that started the Job may be ahead of this one's.
-      status["completionTime"] = .string(max(now, startTime ?? now).rfc3339)
+      status.completionTime = max(now, startTime ?? now)
       return EventNote(regarding: job, reason: "Completed", message: "Job completed")
     }
   }
 
   /// Unlike those of other workloads, a Job's conditions have a `lastProbeTime`.
-  private func put(_ statement: Conditions.Statement, _ status: inout JSONObject) {
-    var others = Conditions(.object(status))
-    others.remove(statement.type)
-    let time = JSONValue.string(now.rfc3339)
-    let condition: JSONValue = [
-      "type": .string(statement.type), "status": .string(statement.status),
-      "lastProbeTime": time, "lastTransitionTime": time,
-      "reason": .string(statement.reason), "message": .string(statement.message),
-    ]
-    status["conditions"] = .array(others.list + [condition])
+  private func put(_ condition: Condition, _ status: inout BatchV1.JobStatus) {
+    var condition = condition
+    (condition.lastProbeTime, condition.lastTransitionTime) = (now, now)
+    status.conditions.remove(condition.type)
+    status.conditions.append(condition)
   }
 }

@@ -15,11 +15,10 @@ extension JobProgress {
 
   /// The verdict of the stored interim condition. It is final, whatever pods do afterwards.
   var announcedVerdict: Verdict? {
-    JobEnd.Result.allCases.first { conditions.holds($0.interimCondition) }.map { result in
+    JobEnd.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]
       return Verdict(
-        result: result, reason: condition?["reason"]?.string ?? "",
-        message: condition?["message"]?.string ?? "")
+        result: result, reason: condition?.reason ?? "", message: condition?.message ?? "")
     }
   }
 
@@ -70,14 +69,14 @@ extension JobProgress {
   }
 
   /// A rule asks for some indexes, for a number of indexes, or for a number out of some.
-  private func meets(_ rule: JSONValue) -> Bool {
+  private func meets(_ rule: BatchV1.SuccessPolicyRule) -> Bool {
     let completed = ledger.completedIndexes
     guard let count = spec.indexCount, completed.count > 0 else { return false }
-    guard let text = rule["succeededIndexes"]?.string else {
-      return completed.count >= rule.count("succeededCount") ?? .max
+    guard let text = rule.succeededIndexes else {
+      return completed.count >= rule.succeededCount?.asCount ?? .max
     }
     let named = JobIndexes(stored: text, completions: count)
     let shared = named.count + completed.count - named.union(completed).count
-    return named.count > 0 && shared >= rule.count("succeededCount") ?? named.count
+    return named.count > 0 && shared >= rule.succeededCount?.asCount ?? named.count
   }
 }

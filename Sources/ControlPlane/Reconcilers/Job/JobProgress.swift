@@ -11,7 +11,7 @@ struct JobProgress {
   /// The namespace is not being deleted.
   let takesPods: Bool
   /// The conditions as they are stored.
-  let conditions: Conditions
+  let conditions: [Condition]
   /// All pods that may still run or still have their finalizer.
   let pods: [JobPod]
   /// The pods that have their finalizer and that the stored status does not list.
@@ -27,12 +27,12 @@ struct JobProgress {
 
   init(_ job: StoredObject, _ spec: JobSpec, in view: ClusterView, now: WallTime) {
     (self.job, self.spec, self.now) = (job, spec, now)
-    conditions = Conditions(job.json["status"])
+    conditions = BatchV1.Job(job).status.conditions
     takesPods = PodControl(of: job).takesPods(in: view)
     pods = view.pods(attendedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
       .map { JobPod($0, of: spec) }
     let tracked = pods.filter { JobTracking.isTracked($0.object) }
-    let stored = JobLedger(job.json["status"], of: spec, tracked: Set(tracked.map(\.uid)))
+    let stored = JobLedger(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
     accounted = tracked.filter { listed.contains($0.uid) }
     unlisted = tracked.filter { !listed.contains($0.uid) }
@@ -59,9 +59,9 @@ struct JobProgress {
 
   /// The time since which the Job is active without a break.
   var startTime: WallTime? {
-    let stored = job.json["status"]?.time("startTime")
+    let stored = BatchV1.Job(job).status.startTime
     if spec.isSuspended || announcedVerdict != nil { return stored }
-    return conditions.holds("Suspended") ? now : stored ?? now
+    return conditions.isTrue("Suspended") ? now : stored ?? now
   }
 
   var deadline: WallTime? {

@@ -8,12 +8,14 @@ extension JobSpec {
   /// A generated name has 63 characters at most, of which five are drawn.
   private static let prefixBytesMax = 58
 
-  private static let indexVariable: JSONValue = [
-    "name": "JOB_COMPLETION_INDEX",
-    "valueFrom": ["fieldRef": ["fieldPath": .string("metadata.labels['\(JobPod.indexKey)']")]],
-  ]
+  private static let indexVariable = CoreV1.EnvVar {
+    $0.name = "JOB_COMPLETION_INDEX"
+    $0.valueFrom = .init {
+      $0.fieldRef = .init { $0.fieldPath = "metadata.labels['\(JobPod.indexKey)']" }
+    }
+  }
 
-  func pod(of job: StoredObject, random: inout PRNG) -> JSONObject {
+  func pod(of job: StoredObject, random: inout PRNG) -> CoreV1.Pod {
     let name = ObjectNames.generated("\(job.meta.name)-", &random)
     return JobTracking.setting(true, in: template.pod(named: name, of: job))
   }
@@ -21,7 +23,7 @@ extension JobSpec {
   /// Returns a pod that finds its index in its name, hostname, labels and environment.
   func pod(
     of job: StoredObject, index: Int64, after attempts: JobPod.Attempts, random: inout PRNG
-  ) -> JSONObject {
+  ) -> CoreV1.Pod {
     let labels = [JobPod.indexKey: String(index)]
     var annotations = labels
     if backoffLimitPerIndex != nil {
@@ -33,21 +35,17 @@ extension JobSpec {
     var pod = template.pod(
       named: ObjectNames.generated(prefix, &random), of: job, generateName: prefix, labels: labels,
       annotations: annotations)
-    pod.edit("spec") { spec in
-      spec["hostname"] = .string("\(job.meta.name)-\(index)")
-      for list in ["initContainers", "containers"] {
-        spec[list] = spec[list]?.array.map { .array($0.map(Self.withIndexVariable)) }
-      }
-    }
+    pod.spec.hostname = "\(job.meta.name)-\(index)"
+    pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)
+    pod.spec.containers = pod.spec.containers.map(Self.withIndexVariable)
     return JobTracking.setting(true, in: pod)
   }
 
-  private static func withIndexVariable(_ container: JSONValue) -> JSONValue {
-    let variables = container["env"]?.array ?? []
-    guard var object = container.object,
-      !variables.contains(where: { $0["name"] == indexVariable["name"] })
-    else { return container }
-    object["env"] = .array(variables + [indexVariable])
-    return .object(object)
+  private static func withIndexVariable(_ container: CoreV1.Container) -> CoreV1.Container {
+    var container = container
+    if !container.env.contains(where: { $0.name == indexVariable.name }) {
+      container.env.append(indexVariable)
+    }
+    return container
   }
 }

@@ -1,10 +1,10 @@
 import JSON
 import Objects
 
-/// The wishes of a Job (batch/v1 JobSpec), read once from its untrusted JSON.
+/// The validated spec of a Job, decoded once for a plan.
 struct JobSpec {
   let selector: LabelSelector
-  let template: PodTemplate
+  let template: CoreV1.PodTemplateSpec
   let parallelism: Int64
   /// A Job without one works off a queue: the first success means that the queue is empty.
   let completions: Int64?
@@ -16,7 +16,7 @@ struct JobSpec {
   let backoffLimitPerIndex: Int64?
   let failedIndexesMax: Int64?
   let failurePolicy: PodFailurePolicy
-  let successRules: [JSONValue]
+  let successRules: [BatchV1.SuccessPolicyRule]
   /// A deleted pod is replaced only when it has ended (`podReplacementPolicy: Failed`).
   let awaitsTermination: Bool
   /// Nodes restart failed containers in their pod (`restartPolicy: OnFailure`).
@@ -24,28 +24,27 @@ struct JobSpec {
 
   /// Fails for a Job whose selector would not find its own pods.
   init?(_ job: StoredObject) {
-    guard let spec = job.json["spec"], let template = spec["template"],
-      let selector = LabelSelector(ofWorkload: job)
-    else { return nil }
+    guard let selector = LabelSelector(ofWorkload: job) else { return nil }
+    let spec = BatchV1.Job(job).spec
     self.selector = selector
-    self.template = PodTemplate(template)
-    parallelism = spec.count("parallelism") ?? 1
-    completions = spec.count("completions")
-    indexCount = spec["completionMode"] == "Indexed" ? completions : nil
-    isSuspended = spec["suspend"]?.bool == true
-    deadlineSeconds = spec.count("activeDeadlineSeconds")
-    backoffLimit = spec.count("backoffLimit") ?? 6
-    backoffLimitPerIndex = indexCount == nil ? nil : spec.count("backoffLimitPerIndex")
-    failedIndexesMax = spec.count("maxFailedIndexes")
-    failurePolicy = PodFailurePolicy(rules: spec["podFailurePolicy"]?["rules"]?.array ?? [])
-    successRules = spec["successPolicy"]?["rules"]?.array ?? []
-    awaitsTermination = spec["podReplacementPolicy"] == "Failed"
-    restartsInPlace = template["spec"]?["restartPolicy"] == "OnFailure"
+    template = spec.template
+    parallelism = spec.parallelism?.asCount ?? 1
+    completions = spec.completions?.asCount
+    indexCount = spec.completionMode == "Indexed" ? completions : nil
+    isSuspended = spec.suspend == true
+    deadlineSeconds = spec.activeDeadlineSeconds?.asCount
+    backoffLimit = spec.backoffLimit?.asCount ?? 6
+    backoffLimitPerIndex = indexCount == nil ? nil : spec.backoffLimitPerIndex?.asCount
+    failedIndexesMax = spec.maxFailedIndexes?.asCount
+    failurePolicy = PodFailurePolicy(rules: spec.podFailurePolicy?.rules ?? [])
+    successRules = spec.successPolicy?.rules ?? []
+    awaitsTermination = spec.podReplacementPolicy == "Failed"
+    restartsInPlace = template.spec.restartPolicy == "OnFailure"
   }
 
   /// Tells whether `spec.managedBy` hands the Job and its pods to another controller.
   static func isManagedElsewhere(_ job: StoredObject) -> Bool {
-    guard let name = job.json["spec"]?["managedBy"]?.string else { return false }
+    guard let name = BatchV1.Job(job).spec.managedBy else { return false }
     return name != "kubernetes.io/job-controller"
   }
 }

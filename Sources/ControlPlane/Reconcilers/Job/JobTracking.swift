@@ -10,18 +10,15 @@ enum JobTracking {
   }
 
   /// Returns the pod with or without the finalizer.
-  static func setting(_ isTracked: Bool, in pod: JSONObject) -> JSONObject {
-    let own = JSONValue.string(ObjectTies.jobFinalizer)
+  static func setting(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
-    pod.edit("metadata") { meta in
-      let all = (meta["finalizers"]?.array ?? []).filter { $0 != own } + (isTracked ? [own] : [])
-      meta["finalizers"] = all.isEmpty ? nil : .array(all)
-    }
+    let others = pod.metadata.finalizers.filter { $0 != ObjectTies.jobFinalizer }
+    pod.metadata.finalizers = others + (isTracked ? [ObjectTies.jobFinalizer] : [])
     return pod
   }
 
   static func step(setting isTracked: Bool, of pod: StoredObject, guards: [Guard]) -> Step {
-    Step([.update(from: pod, to: setting(isTracked, in: pod.json))], guards: guards)
+    Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
   /// Tells whether a Job is over, so that it counts no more pods.

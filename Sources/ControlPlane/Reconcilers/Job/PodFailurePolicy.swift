@@ -5,7 +5,7 @@ import ReconcilerKit
 /// Decides what a failed pod means for its Job. The first rule that matches holds
 /// (batch/v1 PodFailurePolicy).
 struct PodFailurePolicy {
-  let rules: [JSONValue]
+  let rules: [BatchV1.PodFailurePolicyRule]
 
   enum Action: Hashable {
     case count, ignore, failIndex
@@ -17,7 +17,7 @@ struct PodFailurePolicy {
       guard let finding = Self.exitCode(of: pod, rule) ?? Self.condition(of: pod, rule) else {
         continue
       }
-      switch rule["action"]?.string {
+      switch rule.action {
       case "Ignore": return .ignore
       case "FailIndex": return .failIndex
       case "FailJob": return .failJob(message: "\(finding) matching FailJob rule at index \(place)")
@@ -28,13 +28,14 @@ struct PodFailurePolicy {
   }
 
   /// Describes the first container whose exit code the rule names. Code 0 never matches.
-  private static func exitCode(of pod: StoredObject, _ rule: JSONValue) -> String? {
-    guard let codes = rule["onExitCodes"], let values = codes["values"]?.array else { return nil }
+  private static func exitCode(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+    -> String?
+  {
+    guard let codes = rule.onExitCodes else { return nil }
     for container in JobPod.containers(of: pod) {
-      let name = container["name"]?.string ?? ""
-      guard let code = container["state"]?["terminated"]?["exitCode"]?.int64, code != 0,
-        name == codes["containerName"]?.string ?? name,
-        values.contains(where: { $0.int64 == code }) == (codes["operator"] == "In")
+      let name = container.name
+      guard let code = container.state.terminated?.exitCode, code != 0,
+        name == codes.containerName ?? name, codes.values.contains(code) == (codes.operator == "In")
       else { continue }
       return "Container \(name) for pod \(pod.meta.namespace)/\(pod.meta.name) "
         + "failed with exit code \(code)"
@@ -43,13 +44,13 @@ struct PodFailurePolicy {
   }
 
   /// Describes the first of the pod's conditions that the rule names.
-  private static func condition(of pod: StoredObject, _ rule: JSONValue) -> String? {
-    let patterns = rule["onPodConditions"]?.array ?? []
-    let found = Conditions(pod.json["status"]).list.first { condition in
-      patterns.contains { $0["type"] == condition["type"] && $0["status"] == condition["status"] }
+  private static func condition(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+    -> String?
+  {
+    let patterns = rule.onPodConditions
+    let found = CoreV1.Pod(pod).status.conditions.first { condition in
+      patterns.contains { $0.type == condition.type && $0.status == condition.status }
     }
-    return found?["type"]?.string.map {
-      "Pod \(pod.meta.namespace)/\(pod.meta.name) has condition \($0)"
-    }
+    return found.map { "Pod \(pod.meta.namespace)/\(pod.meta.name) has condition \($0.type)" }
   }
 }

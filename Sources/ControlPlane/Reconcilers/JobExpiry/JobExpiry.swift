@@ -16,7 +16,7 @@ public struct JobExpiry: WorkloadController {
 
   public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
   {
-    guard let seconds = job.json["spec"]?.count("ttlSecondsAfterFinished"),
+    guard let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished?.asCount,
       !job.meta.isBeingDeleted, let expiry = JobEnd(job)?.time?.adding(seconds: seconds)
     else { return .nothing }
     let deletion = Plan([Step([.delete(job, DeleteOptions(propagation: .foreground))])])

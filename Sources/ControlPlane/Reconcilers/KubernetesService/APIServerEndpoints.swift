@@ -44,8 +44,8 @@ struct APIServerEndpoints {
 
   private static func node(at address: String, in view: ClusterView) -> String? {
     let node = view.objects(.node).first { node in
-      (node.json["status"]?["addresses"]?.array ?? []).contains {
-        $0["type"] == "InternalIP" && $0["address"]?.string == address
+      CoreV1.Node(node).status.addresses.contains {
+        $0.type == "InternalIP" && $0.address == address
       }
     }
     return node?.meta.name
@@ -86,12 +86,11 @@ struct APIServerEndpoints {
     _ content: KeyValuePairs<String, JSONValue>
   ) -> Step? {
     let present = view[key]
-    var object = present?.json ?? JSONObject()
-    object.edit("metadata") { meta in
-      meta["name"] = .string(key.name)
-      meta["namespace"] = .string(key.namespace)
-      meta.edit("labels") { $0[label.name] = .string(label.value) }
-    }
+    var described = Common.Object(present?.json ?? JSONObject())
+    described.metadata.name = key.name
+    described.metadata.namespace = key.namespace
+    described.metadata.labels[label.name] = label.value
+    var object = described.json
     for (name, value) in content { object[name] = value }
     guard let present else { return Step([.create(key.kind, object)]) }
     guard object != present.json, !present.meta.isBeingDeleted else { return nil }
@@ -103,10 +102,8 @@ struct APIServerEndpoints {
   private var subsets: JSONValue {
     .array(
       groups.map { group in
-        let addresses = group.places.map { place -> JSONValue in
-          var address = JSONObject([.init(name: "ip", value: .string(place.address))])
-          address["nodeName"] = place.node.map(JSONValue.string)
-          return .object(address)
+        let addresses = group.places.map { place in
+          CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (place.address, place.node) }.value
         }
         return ["addresses": .array(addresses), "ports": [Self.port(group)]]
       })
@@ -116,13 +113,10 @@ struct APIServerEndpoints {
   private static func slice(_ group: Group) -> KeyValuePairs<String, JSONValue> {
     let isSix = group.places.first?.address.contains(":") == true
     let endpoints = group.places.filter { $0.address.contains(":") == isSix }.map {
-      place -> JSONValue in
-      var endpoint = JSONObject([
-        .init(name: "addresses", value: [.string(place.address)]),
-        .init(name: "conditions", value: ["ready": true]),
-      ])
-      endpoint["nodeName"] = place.node.map(JSONValue.string)
-      return .object(endpoint)
+      place in
+      DiscoveryV1.Endpoint {
+        ($0.addresses, $0.conditions.ready, $0.nodeName) = ([place.address], true, place.node)
+      }.value
     }
     return [
       "addressType": isSix ? "IPv6" : "IPv4", "endpoints": .array(endpoints),

@@ -37,7 +37,7 @@ public struct KubernetesServiceReconciler: Reconciler {
       case .service, .endpoints: key.namespace == Self.key.namespace && key.name == Self.key.name
       case .endpointSlice: APIServerEndpoints.isOwn(object)
       case .node:
-        new == nil || old?.json["status"]?["addresses"] != new?.json["status"]?["addresses"]
+        old.map { CoreV1.Node($0).status.addresses } != new.map { CoreV1.Node($0).status.addresses }
       default: false
       }
     return isConcerned ? [.object(Self.key)] : []

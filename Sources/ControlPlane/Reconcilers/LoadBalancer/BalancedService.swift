@@ -13,33 +13,32 @@ enum BalancerClass: String {
 /// A Service of type LoadBalancer.
 struct BalancedService {
   let object: StoredObject
-  let spec: JSONValue
+  let spec: CoreV1.ServiceSpec
 
   /// This condition of a Service says who serves its address, or why it has none.
   static let condition = "LoadBalancerReady"
 
   /// Returns nil for any other object.
   init?(_ object: StoredObject?) {
-    guard let object, object.objectKey?.kind == .service, let spec = object.json["spec"],
-      spec["type"] == "LoadBalancer"
-    else { return nil }
-    (self.object, self.spec) = (object, spec)
+    guard let object, object.objectKey?.kind == .service else { return nil }
+    (self.object, spec) = (object, CoreV1.Service(object).spec)
+    guard spec.type == "LoadBalancer" else { return nil }
   }
 
   var name: ServiceName { ServiceName(namespace: object.meta.namespace, name: object.meta.name) }
-  var ingress: [JSONValue] { object.json["status"]?["loadBalancer"]?["ingress"]?.array ?? [] }
-  var addresses: [IPAddress] { ingress.compactMap { IPAddress($0["ip"]?.string ?? "") } }
-  var conditions: Conditions { Conditions(object.json["status"]) }
-  var isLocal: Bool { spec["externalTrafficPolicy"] == "Local" }
+  var ingress: [CoreV1.LoadBalancerIngress] { CoreV1.Service(object).status.loadBalancer.ingress }
+  var addresses: [IPAddress] { ingress.compactMap { IPAddress($0.ip) } }
+  var conditions: [Condition] { CoreV1.Service(object).status.conditions }
+  var isLocal: Bool { spec.externalTrafficPolicy == "Local" }
 
   var families: [IPFamily] {
-    (spec["ipFamilies"]?.array ?? ["IPv4"]).compactMap { IPFamily(rawValue: $0.string ?? "") }
+    (spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies).compactMap(IPFamily.init(rawValue:))
   }
 
   /// Returns nil for a Service that is left to other controllers. One that names no class stays
   /// with the balancer that it has, so that no change of flags changes its address.
   func balancerClass(_ settings: BalancerSettings, in view: ClusterView) -> BalancerClass? {
-    if let named = spec["loadBalancerClass"]?.string { return BalancerClass(rawValue: named) }
+    if let named = spec.loadBalancerClass { return BalancerClass(rawValue: named) }
     if object.meta.finalizers.contains(CloudBalancer.finalizer) { return .cloud }
     if addresses.contains(where: { view.balancer(at: $0)?.service == name }) { return .local }
     if settings.provider != nil { return .cloud }
@@ -48,19 +47,15 @@ struct BalancedService {
 
   /// Plans the status, together with `intents`. A change of the condition is told by an Event.
   func show(
-    _ ingress: [JSONValue], _ state: Conditions.Statement, with intents: [Intent] = [],
+    _ ingress: [CoreV1.LoadBalancerIngress], _ state: Condition, with intents: [Intent] = [],
     at now: WallTime
   ) -> Plan {
-    var stated = conditions
-    stated.state(state, at: now)
-    var json = object.json
-    json.edit("status") {
-      $0["loadBalancer"] = ingress.isEmpty ? [:] : ["ingress": .array(ingress)]
-      $0["conditions"] = .array(stated.list)
-    }
-    guard json != object.json || !intents.isEmpty else { return .nothing }
-    var step = Step(intents + [.updateStatus(from: object, to: json)])
-    if stated != conditions {
+    var updated = CoreV1.Service(object)
+    updated.status.loadBalancer.ingress = ingress
+    updated.status.conditions.set(state, at: now)
+    guard !object.isSame(as: updated.json) || !intents.isEmpty else { return .nothing }
+    var step = Step(intents + [.updateStatus(from: object, to: updated.json)])
+    if updated.status.conditions != conditions {
       step.event = EventNote(
         regarding: object, type: state.status == "False" ? .warning : .normal,
         reason: state.reason, message: state.message)
@@ -69,7 +64,7 @@ struct BalancedService {
   }
 }
 
-extension Conditions.Statement {
+extension Condition {
   static func balancerReady(_ reason: String, _ message: String) -> Self {
     Self(BalancedService.condition, "True", reason, message)
   }
@@ -99,7 +94,7 @@ extension ObjectKey {
 struct BalancerNode: Equatable {
   let name: String
   let addresses: [IPAddress]
-  let providerID: String?
+  let providerID: String
 
   static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
@@ -108,6 +103,6 @@ struct BalancerNode: Equatable {
     guard node.meta.labels[Self.exclusionLabel] == nil else { return nil }
     name = node.meta.name
     addresses = NodeRecord(node.json).addresses
-    providerID = node.json["spec"]?["providerID"]?.string
+    providerID = CoreV1.Node(node).spec.providerID
   }
 }

@@ -69,7 +69,8 @@ struct CloudBalancer {
     }
     let call = service.map { ProviderCall(ensuring: $0, in: view) } ?? .delete
     let told = ledger.failure == nil ? service : service ?? leaving
-    var plan = told?.show(ledger.ingress, state, at: context.now) ?? .nothing
+    let ingress = ledger.ingress.map(CoreV1.LoadBalancerIngress.init(value:))
+    var plan = told?.show(ingress, state, at: context.now) ?? .nothing
     guard ledger.isUnderWay || ledger.failure != nil || ledger.input != call.input else {
       return plan
     }
@@ -125,7 +126,7 @@ struct CloudBalancer {
     return service.balancerClass(settings, in: view) == .cloud ? service : nil
   }
 
-  private var state: Conditions.Statement {
+  private var state: Condition {
     if let failure = ledger.failure { return .balancerFailed("SyncLoadBalancerFailed", failure) }
     return ledger.isUnderWay
       ? .balancerAwaited(
@@ -138,10 +139,9 @@ struct CloudBalancer {
   // MARK: - The finalizer
 
   private func protect(_ object: StoredObject) -> Plan {
-    let finalizers = object.meta.finalizers + [Self.finalizer]
-    var json = object.json
-    json.edit("metadata") { $0["finalizers"] = .array(finalizers.map(JSONValue.string)) }
-    return Plan([Step([.update(from: object, to: json)])])
+    var updated = Common.Object(object)
+    updated.metadata.finalizers.append(Self.finalizer)
+    return Plan([Step([.update(from: object, to: updated.json)])])
   }
 
   private func release() -> Plan {

@@ -36,14 +36,11 @@ public struct LoadBalancerReconciler: Reconciler {
 
   /// Takes the condition off a Service that has another type now.
   private static func forget(_ service: StoredObject?) -> Plan {
-    var conditions = Conditions(service?.json["status"])
-    guard let service, conditions[BalancedService.condition] != nil else { return .nothing }
-    conditions.remove(BalancedService.condition)
-    var json = service.json
-    json.edit("status") {
-      $0["conditions"] = conditions.list.isEmpty ? .none : .array(conditions.list)
-    }
-    return Plan([Step([.updateStatus(from: service, to: json)])])
+    guard let service else { return .nothing }
+    var updated = CoreV1.Service(service)
+    guard updated.status.conditions[BalancedService.condition] != nil else { return .nothing }
+    updated.status.conditions.remove(BalancedService.condition)
+    return Plan([Step([.updateStatus(from: service, to: updated.json)])])
   }
 
   // MARK: - What a change concerns
@@ -68,7 +65,7 @@ public struct LoadBalancerReconciler: Reconciler {
     let service = BalancedService(object)
     guard
       service != nil || object.meta.finalizers.contains(CloudBalancer.finalizer)
-        || Conditions(object.json["status"])[BalancedService.condition] != nil
+        || CoreV1.Service(object).status.conditions[BalancedService.condition] != nil
     else { return [] }
     return [object.key, .allocation(.cloudBalancer, name: object.meta.uid)]
       + (service?.addresses ?? []).map { .balancer("\($0)") }

@@ -14,7 +14,7 @@ struct PoolAssignment {
   let view: ClusterView
 
   private struct Lack: Error {
-    let state: Conditions.Statement
+    let state: Condition
 
     init(_ reason: String, _ message: String) { state = .balancerFailed(reason, message) }
   }
@@ -35,14 +35,16 @@ struct PoolAssignment {
     let claims: [Intent] = records.filter { view.balancer(at: $0.address) == nil }.map {
       .put(.balancer("\($0.address)"), $0.record.json, from: nil)
     }
-    let ingress: [JSONValue] = addresses.map { ["ip": .string("\($0)"), "ipMode": "VIP"] }
+    let ingress = addresses.map { address in
+      CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
+    }
     return service.show(ingress, lacks.first?.state ?? state(of: records), with: claims, at: now)
   }
 
   /// A Service that only prefers two families is content with those that the pool has.
   private var families: [IPFamily] {
     let offered = service.families.filter { pool.has($0) || own($0) != nil }
-    return service.spec["ipFamilyPolicy"] == "PreferDualStack" && !offered.isEmpty
+    return service.spec.ipFamilyPolicy == "PreferDualStack" && !offered.isEmpty
       ? offered : service.families
   }
 
@@ -71,7 +73,8 @@ struct PoolAssignment {
   }
 
   private func wish() throws(Lack) -> IPAddress? {
-    guard let text = service.spec["loadBalancerIP"]?.string, !text.isEmpty else { return nil }
+    let text = service.spec.loadBalancerIP
+    guard !text.isEmpty else { return nil }
     guard let address = IPAddress(text), families.contains(address.family) else {
       let expected = families.map(\.description).joined(separator: " or ")
       throw Lack(
@@ -102,7 +105,7 @@ struct PoolAssignment {
   }
 
   private func state(of records: [(address: IPAddress, record: BalancerRecord)])
-    -> Conditions.Statement
+    -> Condition
   {
     let unreachable = records.first {
       $0.record.nodes.isEmpty && !Announcers.isAdvertised($0.address, of: service, in: view)

@@ -23,15 +23,15 @@ enum ProviderCall: Equatable, Sendable {
   init(ensuring service: BalancedService, in view: ClusterView) {
     var request = JSONObject()
     request["service"] = .string("\(service.name)")
-    for field in Self.fields { request[field] = service.spec[field] }
-    var annotations = service.object.json["metadata"]?["annotations"]?.object ?? JSONObject()
+    for field in Self.fields { request[field] = service.spec.json[field] }
+    var annotations = CoreV1.Service(service.object).metadata.annotations
     annotations["kubectl.kubernetes.io/last-applied-configuration"] = .none
-    request["annotations"] = .object(annotations)
+    request["annotations"] = annotations.value
     let nodes = view.objects(.node).compactMap(BalancerNode.init).filter { !$0.addresses.isEmpty }
     request["nodes"] = .array(
       nodes.map { node in
         [
-          "name": .string(node.name), "providerID": .string(node.providerID ?? ""),
+          "name": .string(node.name), "providerID": .string(node.providerID),
           "addresses": .array(node.addresses.map { .string("\($0)") }),
         ]
       })

@@ -70,8 +70,7 @@ public struct NamespaceReconciler: Reconciler {
   }
 
   private static func creation(_ name: String) -> Step {
-    let meta: JSONValue = ["name": .string(name)]
-    return Step([.create(.namespace, JSONObject([.init(name: "metadata", value: meta)]))])
+    Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
   // MARK: - On its way out
@@ -94,15 +93,13 @@ public struct NamespaceReconciler: Reconciler {
       guard view.unreadableObjects(.customResourceDefinition).isEmpty else { return .nothing }
       if let step = Self.finalization(namespace) { return Plan([step]) }
     }
-    var status = namespace.json
-    status.edit("status") { status in
-      status["phase"] = "Terminating"
-      var conditions = Conditions(.object(status))
-      for statement in remains.statements { conditions.state(statement, at: context.now) }
-      status["conditions"] = .array(conditions.list)
+    var updated = CoreV1.Namespace(namespace)
+    updated.status.phase = "Terminating"
+    for condition in remains.conditions {
+      updated.status.conditions.set(condition, at: context.now)
     }
-    if namespace.isSame(as: status) { return .nothing }
-    return Plan([Step([.updateStatus(from: namespace, to: status)])])
+    if namespace.isSame(as: updated.json) { return .nothing }
+    return Plan([Step([.updateStatus(from: namespace, to: updated.json)])])
   }
 
   /// Pods first, and the rest once they are gone, so that nothing that a pod relies on goes before
@@ -128,15 +125,13 @@ public struct NamespaceReconciler: Reconciler {
   /// Takes our finalizer off; the registry removes the namespace with its last one. Nil when others
   /// hold it still.
   private static func finalization(_ namespace: StoredObject) -> Step? {
-    let finalizers = namespace.json["spec"]?["finalizers"]?.array ?? []
-    guard finalizers.contains(.string(finalizer)) else {
+    var updated = CoreV1.Namespace(namespace)
+    let finalizers = updated.spec.finalizers
+    guard finalizers.contains(finalizer) else {
       let isHeld = !finalizers.isEmpty || !namespace.meta.finalizers.isEmpty
       return isHeld ? nil : Step([.delete(namespace, DeleteOptions())])
     }
-    var object = namespace.json
-    object.edit("spec") { spec in
-      spec["finalizers"] = .array(finalizers.filter { $0.string != finalizer })
-    }
-    return Step([.update(from: namespace, to: object)])
+    updated.spec.finalizers = finalizers.filter { $0 != finalizer }
+    return Step([.update(from: namespace, to: updated.json)])
   }
 }

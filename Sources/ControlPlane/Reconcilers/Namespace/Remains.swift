@@ -21,7 +21,7 @@ struct Remains {
 
   var isEmpty: Bool { counts.isEmpty }
 
-  var statements: [Conditions.Statement] {
+  var conditions: [Condition] {
     [
       .init(
         "NamespaceDeletionDiscoveryFailure", "False", "ResourcesDiscovered",
@@ -36,7 +36,7 @@ struct Remains {
     ]
   }
 
-  private var content: Conditions.Statement {
+  private var content: Condition {
     guard !counts.isEmpty else {
       return .init(
         "NamespaceContentRemaining", "False", "ContentRemoved",
@@ -50,7 +50,7 @@ struct Remains {
       "Some resources are remaining: " + texts.sorted().joined(separator: ", "))
   }
 
-  private var finalizers: Conditions.Statement {
+  private var finalizers: Condition {
     guard !held.isEmpty else {
       return .init(
         "NamespaceFinalizersRemaining", "False", "ContentHasNoFinalizers",

@@ -34,18 +34,14 @@ public struct DNSServiceReconciler: Reconciler {
     guard isEnabled, view[Self.service] == nil, view[allocation] == nil,
       view[Self.namespace]?.meta.isBeingDeleted == false
     else { return .nothing }
-    var service = JSONObject()
-    service["metadata"] = [
-      "name": .string(Self.service.name), "namespace": .string(Self.service.namespace),
-      "labels": ["k8s-app": "kube-dns"],
-    ]
-    service["spec"] = [
-      "clusterIP": .string(address),
-      "ports": [
-        ["name": "dns", "port": 53, "protocol": "UDP"],
-        ["name": "dns-tcp", "port": 53, "protocol": "TCP"],
-      ],
-    ]
-    return Plan([Step([.create(.service, service)])])
+    var service = CoreV1.Service.empty
+    service.metadata.name = Self.service.name
+    service.metadata.namespace = Self.service.namespace
+    service.metadata.labels["k8s-app"] = "kube-dns"
+    service.spec.clusterIP = address
+    service.spec.ports = [("dns", "UDP"), ("dns-tcp", "TCP")].map { name, transport in
+      CoreV1.ServicePort { ($0.name, $0.port, $0.protocol) = (name, 53, transport) }
+    }
+    return Plan([Step([.create(.service, service.json)])])
   }
 }

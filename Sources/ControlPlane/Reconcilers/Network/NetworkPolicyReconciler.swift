@@ -8,8 +8,8 @@ public import ReconcilerKit
 /// labels of each pod and namespace. A cluster without policies has none of these, and pays
 /// nothing.
 ///
-/// Each pod and namespace is a key of work. All policies share the key `everything`, or else many
-/// new policies would race each other to write the records of all pods.
+/// Each pod, namespace and policy has a work key. The key `everything` publishes the first policy
+/// after the records of all pods, and removes those after the last policy.
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
   public let electsLeader = true
@@ -26,11 +26,16 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
-    if Self.mayChangeLack(from: old, to: new) {
-      return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
+    var policyKeys: [WorkKey] {
+      view.objects(.networkPolicy).compactMap(Self.key).map { .key(.policy($0)) }
     }
+    if Self.mayChangeLack(from: old, to: new) { return policyKeys }
     guard let key = Self.key(of: object) else { return [] }
-    if key.isPolicy { return [.everything] }
+    if key.isPolicy {
+      if Self.hasPublishedPolicy(in: view, besides: key) { return [.key(.policy(key))] }
+      // The other policies have waited for the first one.
+      return [.everything, .key(.policy(key))] + (view[.policy(key)] == nil ? [] : policyKeys)
+    }
     if view[.policy(key)] != nil || Self.hasPublishedPolicy(in: view) {
       return [.key(.policy(key))]
     }
@@ -38,23 +43,26 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    if case .key(.policy(let key)) = key { return Plan(Self.steps(for: [key], in: view)) }
+    if case .key(.policy(let key)) = key {
+      let isFirstOrLast = key.isPolicy && !Self.hasPublishedPolicy(in: view)
+      return isFirstOrLast ? .nothing : Plan(Self.steps(for: [key], in: view))
+    }
     let records = view.objects(in: .network).compactMap(Self.key)
     let wanted = view.objects(.networkPolicy).compactMap(Self.key)
     let known = Set(wanted)
     let gone = records.filter { $0.isPolicy && !known.contains($0) }
-    let policies = Self.steps(for: wanted + gone, in: view)
-    let recorded = records.filter { !$0.isPolicy }
-    guard !wanted.isEmpty else { return Plan(policies + Self.steps(for: recorded, in: view)) }
-
-    let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
-    let missing = peers.filter { view[.policy($0)] == nil }
-    // Some may lack even now, if they came while the only policy was deleted and made again.
-    guard !Self.hasPublishedPolicy(in: view) else {
-      return Plan(policies + Self.steps(for: missing, in: view))
+    guard let first = wanted.first else {
+      return Plan(
+        Self.steps(for: gone, in: view) + Self.steps(for: records.filter { !$0.isPolicy }, in: view)
+      )
     }
+    // Peers may lack a record even beside a published policy, if they were created while the only
+    // policy was deleted and created again.
+    let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
+    let missing = Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view)
     // A node that knew the first policy without its peers would refuse what it allows.
-    return Plan(Self.steps(for: missing, in: view) + policies)
+    let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + gone
+    return Plan(missing + Self.steps(for: policies, in: view))
   }
 
   // MARK: - Records
@@ -67,8 +75,12 @@ public struct NetworkPolicyReconciler: Reconciler {
     return key.kind == .networkPolicy ? .policy(namespace: key.namespace, name: key.name) : nil
   }
 
-  private static func hasPublishedPolicy(in view: ClusterView) -> Bool {
-    view.objects(.networkPolicy).lazy.compactMap(key).contains { view[.policy($0)] != nil }
+  private static func hasPublishedPolicy(in view: ClusterView, besides other: PolicyKey? = nil)
+    -> Bool
+  {
+    view.contains(.networkPolicy) {
+      key(of: $0).map { $0 != other && view[.policy($0)] != nil } == true
+    }
       || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
@@ -101,32 +113,33 @@ public struct NetworkPolicyReconciler: Reconciler {
       return pod.flatMap { PolicyPod($0.json) }?.record
     case .namespace(let name):
       guard let object = view[ObjectKey(.namespace, name: name)] else { return nil }
-      value["labels"] = object.json["metadata"]?["labels"] ?? [:]
+      value["labels"] = CoreV1.Namespace(object).metadata.labels.value
     case .policy(let namespace, let name):
       guard let object = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)] else {
         return nil
       }
-      value["spec"] = object.json["spec"] ?? [:]
+      value["spec"] = NetworkingV1.NetworkPolicy(object).spec.value
     }
     return value
   }
 
   // MARK: - Nodes that do not enforce
 
-  private static func enforces(_ report: StoredObject) -> Bool {
-    report.json["isolation"]?["networkPolicies"] == true
-  }
-
   private static func mayChangeLack(from old: StoredObject?, to new: StoredObject?) -> Bool {
-    if case .actualNode = (new ?? old)?.key { return old.map(enforces) != new.map(enforces) }
+    if case .actualNode = (new ?? old)?.key {
+      return old?.enforcesNetworkPolicies != new?.enforcesNetworkPolicies
+    }
     return (new ?? old)?.objectKey?.kind == .node && (old == nil || new == nil)
   }
 
   /// Says which of Keelson's own nodes enforce no policies; nil if all do.
   private static func lack(in view: ClusterView) -> String? {
-    let nodes = view.objects(.node).map(\.meta.name).filter {
-      view[.actualNode($0)].map(enforces) == false
+    func node(of report: StoredObject) -> String? {
+      guard case .actualNode(let name) = report.key else { return nil }
+      return view[ObjectKey(.node, name: name)]?.meta.name
     }
+    let nodes = view.first(nodesNamedMax + 1, of: .reportsWithoutPolicies) { node(of: $0) != nil }
+      .compactMap(node)
     guard !nodes.isEmpty else { return nil }
     let named = nodes.prefix(nodesNamedMax).joined(separator: ", ")
     return "Keelson does not enforce this policy on \(named)"

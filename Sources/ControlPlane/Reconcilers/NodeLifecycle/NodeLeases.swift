@@ -48,29 +48,21 @@ public struct NodeLeases: Reconciler {
     guard let lease = view[NodeSession.lease(of: key.name)] else {
       return Plan([Step([.create(.lease, Self.lease(of: node))], guards: guards)])
     }
-    // Who writes back what he was shown writes the time too.
-    guard lease.json["spec"]?["renewTime"] != nil, !lease.meta.isBeingDeleted else {
-      return .nothing
-    }
-    var object = lease.json
-    object.edit("spec") { $0["renewTime"] = nil }
-    return Plan([Step([.update(from: lease, to: object)], guards: guards)])
+    // A client that writes back what it has read also stores the time that was shown to it.
+    var updated = CoordinationV1.Lease(lease)
+    guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
+    updated.spec.renewTime = nil
+    return Plan([Step([.update(from: lease, to: updated.json)], guards: guards)])
   }
 
   private static func lease(of node: StoredObject) -> JSONObject {
-    let name = JSONValue.string(node.meta.name)
-    let owner: JSONValue = [
-      "apiVersion": "v1", "kind": "Node", "name": name, "uid": .string(node.meta.uid),
+    let (name, uid) = (node.meta.name, node.meta.uid)
+    var lease = CoordinationV1.Lease.empty
+    lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeases) }
+    lease.metadata.ownerReferences = [
+      .init { ($0.apiVersion, $0.kind, $0.name, $0.uid) = ("v1", "Node", name, uid) }
     ]
-    return JSONObject([
-      .init(
-        name: "metadata",
-        value: [
-          "name": name, "namespace": .string(ClusterView.nodeLeases), "ownerReferences": [owner],
-        ]),
-      .init(
-        name: "spec",
-        value: ["holderIdentity": name, "leaseDurationSeconds": .number(leaseSeconds)]),
-    ])
+    lease.spec = .init { ($0.holderIdentity, $0.leaseDurationSeconds) = (name, leaseSeconds) }
+    return lease.json
   }
 }

@@ -126,17 +126,17 @@ public struct NodeLifecycle: Reconciler {
   private static func register(
     _ key: ObjectKey, _ report: StoredObject, _ heartbeat: StoredObject
   ) -> Plan {
-    var labels = NodeUpkeep.defaultLabels(key.name, report)
-    for member in report.json["metadata"]?["labels"]?.object?.members ?? [] {
-      labels[member.name] = member.value
-    }
-    var node = JSONObject()
-    node["metadata"] = ["name": .string(key.name), "labels": .object(labels)]
-    var spec = NodeUpkeep.spec(reportedBy: report)
+    let reported = CoreV1.Node(report)
+    var node = CoreV1.Node.empty
+    node.metadata.name = key.name
+    node.metadata.labels = StringMap(NodeUpkeep.defaultLabels(key.name, report))
+    node.metadata.labels.merge(reported.metadata.labels.dictionary)
+    NodeUpkeep.setPodRanges(of: &node.spec, reportedBy: report)
     // As with NodeRestriction, a node can set its taints only when its Node is created.
-    spec["taints"] = report.json["spec"]?["taints"]
-    node["spec"] = .object(spec)
-    return Plan([Step([.create(.node, node)], guards: [.unchanged(report), .exists(heartbeat)])])
+    node.spec.taints = reported.spec.taints
+    return Plan([
+      Step([.create(.node, node.json)], guards: [.unchanged(report), .exists(heartbeat)])
+    ])
   }
 
   /// A Node that was deleted while its agent is silent is gone for good: what the agent reported

@@ -39,7 +39,7 @@ struct NodeSession {
       source = .kubelet(lease: lease, heard: heard, grace: Self.startGrace)
       return
     }
-    let posted = ready["lastHeartbeatTime"]?.string.flatMap(WallTime.init(rfc3339:)) ?? never
+    let posted = ready.lastHeartbeatTime ?? never
     source = .kubelet(lease: lease, heard: max(renewed, posted), grace: Self.grace)
   }
 
@@ -52,8 +52,8 @@ struct NodeSession {
     ObjectKey(.lease, namespace: ClusterView.nodeLeases, name: name)
   }
 
-  static func readyCondition(of node: StoredObject) -> JSONValue? {
-    node.json["status"]?["conditions"]?.array?.first { $0["type"] == "Ready" }
+  static func readyCondition(of node: StoredObject) -> Condition? {
+    CoreV1.Node(node).status.conditions["Ready"]
   }
 
   /// As far as it is known without a clock: what was found out about a kubelet is in its Node.

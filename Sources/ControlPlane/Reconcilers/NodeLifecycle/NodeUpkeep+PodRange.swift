@@ -5,14 +5,9 @@ import Objects
 import ReconcilerKit
 
 extension NodeUpkeep {
-  /// Returns the spec of a Node whose agent has sent this report.
-  static func spec(reportedBy report: StoredObject) -> JSONObject {
+  static func setPodRanges(of spec: inout CoreV1.NodeSpec, reportedBy report: StoredObject) {
     let ranges = podRanges(of: report)
-    guard let first = ranges.first else { return JSONObject() }
-    var spec = JSONObject()
-    spec["podCIDR"] = .string(first)
-    spec["podCIDRs"] = .strings(ranges)
-    return spec
+    (spec.podCIDR, spec.podCIDRs) = (ranges.first ?? "", ranges)
   }
 
   private static func podRanges(of node: StoredObject) -> [String] {
@@ -25,18 +20,12 @@ extension NodeUpkeep {
     guard let report else { return nil }
     let ranges = Self.podRanges(of: report)
     guard !ranges.isEmpty, ranges != Self.podRanges(of: node) else { return nil }
-    var changed = node.json
-    if node.json["spec"]?["podCIDRs"]?.array?.first == nil {
-      changed.edit("spec") { spec in
-        for field in Self.spec(reportedBy: report).members { spec[field.name] = field.value }
-      }
+    var changed = CoreV1.Node(node)
+    if changed.spec.podCIDRs.isEmpty {
+      Self.setPodRanges(of: &changed.spec, reportedBy: report)
     } else {
-      changed.edit("metadata") { meta in
-        meta.edit("annotations") {
-          $0[NodeRecord.podRangeAnnotation] = .string(ranges.joined(separator: ","))
-        }
-      }
+      changed.metadata.annotations[NodeRecord.podRangeAnnotation] = ranges.joined(separator: ",")
     }
-    return Step([.update(from: node, to: changed)], guards: [.unchanged(report)])
+    return Step([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
   }
 }

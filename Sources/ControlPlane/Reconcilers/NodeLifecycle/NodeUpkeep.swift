@@ -22,19 +22,24 @@ struct NodeUpkeep {
   /// its own status, and an agent's is merged into what is there.
   var statusStep: Step? {
     if session.isHeard, report == nil { return nil }
-    var status = node.json["status"]?.object ?? JSONObject()
-    if session.isHeard { merge(into: &status) }
+    var changed = CoreV1.Node(node)
+    if session.isHeard {
+      mergeReport(into: &changed.status.json)
+      offerExtendedResources(of: &changed.status)
+    }
     let conditions = session.isHeard ? reportedConditions : silentConditions
-    status["conditions"] = .array(conditions)
-    var changed = node.json
-    changed["status"] = .object(status)
-    guard !node.isSame(as: changed) else { return nil }
+    changed.status.conditions = conditions
+    guard !node.isSame(as: changed.json) else { return nil }
     let guards = session.guards + (report.map { [Guard.unchanged($0)] } ?? [])
-    return Step([.updateStatus(from: node, to: changed)], guards: guards, event: event(conditions))
+    return Step(
+      [.updateStatus(from: node, to: changed.json)], guards: guards, event: event(conditions))
   }
 
-  private func merge(into status: inout JSONObject) {
-    for member in report?.json["status"]?.object?.members ?? [] where member.name != "conditions" {
+  private var reported: CoreV1.NodeStatus { report.map { CoreV1.Node($0).status } ?? .empty }
+
+  /// Merges objects by field and lists by `type`, whatever fields the agent's version reports.
+  private func mergeReport(into status: inout JSONObject) {
+    for member in reported.json.members where member.name != "conditions" {
       switch member.value {
       case .object(let reported):
         status.edit(member.name) { present in
@@ -49,64 +54,50 @@ struct NodeUpkeep {
       case .null, .bool, .number, .string: status[member.name] = member.value
       }
     }
-    offerExtendedResources(of: &status)
   }
 
   /// What users advertise in `capacity` is to be had, and what they take away is not (the kubelet's
   /// setter of `allocatable`).
-  private func offerExtendedResources(of status: inout JSONObject) {
-    let capacity = status["capacity"]?.object ?? JSONObject()
-    guard let allocatable = status["allocatable"]?.object else { return }
-    let extended = (capacity.members + allocatable.members).filter {
-      $0.name.contains(byte: "/") && !$0.name.contains("kubernetes.io/")
-    }
-    guard !extended.isEmpty else { return }
-    status.edit("allocatable") { allocatable in
-      for resource in extended { allocatable[resource.name] = capacity[resource.name] }
+  private func offerExtendedResources(of status: inout CoreV1.NodeStatus) {
+    let capacity = status.capacity.json
+    guard !status.allocatable.isEmpty else { return }
+    for name in (capacity.members + status.allocatable.json.members).map(\.name)
+    where name.contains(byte: "/") && !name.contains("kubernetes.io/") {
+      status.allocatable.json[name] = capacity[name]
     }
   }
 
   // MARK: - Labels
 
   /// What the kubelet puts on its Node: the older names too, which manifests still select by.
-  static func defaultLabels(_ name: String, _ report: StoredObject) -> JSONObject {
-    let info = report.json["status"]?["nodeInfo"]
-    let (system, processor) = (info?["operatingSystem"]?.string, info?["architecture"]?.string)
-    var labels = JSONObject()
-    for (label, value) in [
-      ("beta.kubernetes.io/arch", processor), ("beta.kubernetes.io/os", system),
-      ("kubernetes.io/arch", processor), ("kubernetes.io/hostname", name),
-      ("kubernetes.io/os", system),
-    ] {
-      if let value, !value.isEmpty { labels[label] = .string(value) }
-    }
-    return labels
+  static func defaultLabels(_ name: String, _ report: StoredObject) -> [String: String] {
+    let info = CoreV1.Node(report).status.nodeInfo
+    let labels = [
+      "beta.kubernetes.io/arch": info.architecture, "beta.kubernetes.io/os": info.operatingSystem,
+      "kubernetes.io/arch": info.architecture, "kubernetes.io/hostname": name,
+      "kubernetes.io/os": info.operatingSystem,
+    ]
+    return labels.filter { !$0.value.isEmpty }
   }
 
   /// Adds what an earlier version did not put on; nil where nothing is missing.
   var labelsStep: Step? {
     guard let report else { return nil }
-    let missing = Self.defaultLabels(name, report).members.filter {
-      node.meta.labels[$0.name] == nil
-    }
+    let missing = Self.defaultLabels(name, report).filter { node.meta.labels[$0.key] == nil }
     guard !missing.isEmpty else { return nil }
-    var changed = node.json
-    changed.edit("metadata") { meta in
-      meta.edit("labels") { labels in
-        for label in missing { labels[label.name] = label.value }
-      }
-    }
-    return Step([.update(from: node, to: changed)], guards: [.unchanged(report)])
+    var changed = CoreV1.Node(node)
+    changed.metadata.labels.merge(missing)
+    return Step([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
   }
 
   // MARK: - Conditions
 
   /// Tells of a change of readiness, or else of pressure.
-  private func event(_ conditions: [JSONValue]) -> EventNote? {
-    let isReady = Self.state(of: "Ready", in: conditions) == "True"
+  private func event(_ conditions: [Condition]) -> EventNote? {
+    let isReady = conditions.isTrue("Ready")
     var reasons = isReady == node.node?.isReady ? [] : [isReady ? "NodeReady" : "NodeNotReady"]
     for (type, begins, ends) in Self.pressureEvents {
-      let (old, new) = (Self.state(of: type, in: present), Self.state(of: type, in: conditions))
+      let (old, new) = (present[type]?.status, conditions[type]?.status)
       if old != "True", new == "True" { reasons.append(begins) }
       if old == "True", new == "False" { reasons.append(ends) }
     }
@@ -121,61 +112,48 @@ struct NodeUpkeep {
     ("PIDPressure", "NodeHasInsufficientPID", "NodeHasSufficientPID"),
   ]
 
-  private var present: [JSONValue] { node.json["status"]?["conditions"]?.array ?? [] }
+  private var present: [Condition] { CoreV1.Node(node).status.conditions }
 
   private static let conditionTypes = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"]
 
   /// kube-controller-manager's node lifecycle controller, tryUpdateNodeHealth: what is Unknown
   /// already stays as it is.
-  private var silentConditions: [JSONValue] {
+  private var silentConditions: [Condition] {
     Self.conditionTypes.reduce(into: present) { conditions, type in
-      let before = conditions.first { $0["type"]?.string == type }
-      guard before?["status"] != "Unknown" else { return }
-      let everSpoke = report != nil || before != nil
-      var wanted = JSONObject()
-      wanted["type"] = .string(type)
-      wanted["status"] = "Unknown"
-      wanted["reason"] = everSpoke ? "NodeStatusUnknown" : "NodeStatusNeverUpdated"
-      wanted["message"] =
-        everSpoke
-        ? "Kubelet stopped posting node status." : "Kubelet never posted node status."
-      put(wanted, into: &conditions)
+      guard conditions[type]?.status != "Unknown" else { return }
+      let (reason, message) =
+        report != nil || conditions[type] != nil
+        ? ("NodeStatusUnknown", "Kubelet stopped posting node status.")
+        : ("NodeStatusNeverUpdated", "Kubelet never posted node status.")
+      put(Condition(type, "Unknown", reason, message), into: &conditions)
     }
   }
 
-  private var reportedConditions: [JSONValue] {
-    let reported = report?.json["status"]?["conditions"]?.array ?? []
-    return reported.reduce(into: present) { conditions, condition in
-      guard var wanted = condition.object, let type = wanted["type"]?.string else { return }
-      let words = Self.words(type, isTrue: wanted["status"]?.string == "True")
-      if wanted["reason"] == nil, let words {
-        wanted["reason"] = .string(words.reason)
-        wanted["message"] = .string(words.message)
+  private var reportedConditions: [Condition] {
+    reported.conditions.filter { !$0.type.isEmpty }.reduce(into: present) { conditions, condition in
+      var wanted = condition
+      if wanted.reason.isEmpty, let words = Self.words(wanted.type, isTrue: wanted.status == "True")
+      {
+        (wanted.reason, wanted.message) = (words.reason, words.message)
       }
       put(wanted, into: &conditions)
     }
   }
 
-  /// Replaces the condition of the type. Its times: of the last change of its status, and of the
-  /// last write that changed anything.
-  private func put(_ condition: JSONObject, into conditions: inout [JSONValue]) {
+  /// Replaces the condition of the same type. `lastHeartbeatTime` is the time of the last report
+  /// that changed it.
+  private func put(_ condition: Condition, into conditions: inout [Condition]) {
     var wanted = condition
-    let place = conditions.firstIndex { $0["type"] == condition["type"] }
-    let before = place.flatMap { conditions[$0].object }
-    if before?["status"] == wanted["status"] {
-      wanted["lastTransitionTime"] = before?["lastTransitionTime"]
-    } else if !session.isHeard || wanted["lastTransitionTime"]?.string == nil || before != nil {
-      wanted["lastTransitionTime"] = .string(now.rfc3339)
+    let before = conditions[wanted.type]
+    if before?.status == wanted.status {
+      wanted.lastTransitionTime = before?.lastTransitionTime
+    } else if !session.isHeard || wanted.lastTransitionTime == nil || before != nil {
+      wanted.lastTransitionTime = now
     }
-    // A silent node said nothing now.
-    let created = node.json["metadata"]?["creationTimestamp"] ?? .string(now.rfc3339)
-    wanted["lastHeartbeatTime"] = before?["lastHeartbeatTime"] ?? (session.isHeard ? nil : created)
-    if session.isHeard, wanted != before { wanted["lastHeartbeatTime"] = .string(now.rfc3339) }
-    if let place {
-      conditions[place] = .object(wanted)
-    } else {
-      conditions.append(.object(wanted))
-    }
+    wanted.lastHeartbeatTime =
+      before?.lastHeartbeatTime ?? (session.isHeard ? nil : node.meta.creationTime ?? now)
+    if session.isHeard, !wanted.isEquivalent(to: before) { wanted.lastHeartbeatTime = now }
+    conditions.replace(wanted)
   }
 
   /// The kubelet's words for its conditions (nodestatus setters).
@@ -197,10 +175,6 @@ struct NodeUpkeep {
     }
   }
 
-  private static func state(of type: String, in conditions: [JSONValue]) -> String? {
-    conditions.first { $0["type"]?.string == type }?["status"]?.string
-  }
-
   // MARK: - Taints
 
   /// Taints that nobody but this reconciler puts on and takes off.
@@ -219,29 +193,26 @@ struct NodeUpkeep {
 
   /// The update of the taints, or nil if they are correct.
   var taintsStep: Step? {
-    let present = node.json["spec"]?["taints"]?.array ?? []
+    var changed = CoreV1.Node(node)
+    let present = changed.spec.taints
     var missing = wantedTaints
-    var taints: [JSONValue] = []
-    for json in present {
-      guard let taint = Taint(json) else {
-        taints.append(json)
-        continue
+    var taints: [CoreV1.Taint] = []
+    for var entry in present {
+      if let taint = Taint(entry) {
+        if Self.ownKeys.contains(taint.key) {
+          let index = missing.firstIndex { $0.key == taint.key && $0.effect == taint.effect }
+          guard let index else { continue }
+          missing.remove(at: index)
+        }
+        // Tolerations expire relative to the time of a NoExecute taint.
+        if taint.effect == .noExecute, taint.timeAdded == nil { entry.timeAdded = nextSecond }
       }
-      let isOwn = Self.ownKeys.contains(taint.key)
-      if isOwn {
-        let place = missing.firstIndex { $0.key == taint.key && $0.effect == taint.effect }
-        guard let place else { continue }
-        missing.remove(at: place)
-      }
-      taints.append(stamped(json, taint))
+      taints.append(entry)
     }
-    taints += missing.map(\.json)
+    taints += missing.map(\.view)
     guard taints != present else { return nil }
-    var spec = node.json["spec"]?.object ?? JSONObject()
-    spec["taints"] = taints.isEmpty ? nil : .array(taints)
-    var changed = node.json
-    changed["spec"] = .object(spec)
-    return Step([.update(from: node, to: changed)], guards: session.guards)
+    changed.spec.taints = taints
+    return Step([.update(from: node, to: changed.json)], guards: session.guards)
   }
 
   /// Times are written in whole seconds: rounded up, so that no pod has to leave early.
@@ -250,15 +221,6 @@ struct NodeUpkeep {
     guard part > 0 else { return now }
     let (sum, overflow) = now.milliseconds.addingReportingOverflow(1000 - part)
     return overflow ? now : WallTime(milliseconds: sum)
-  }
-
-  /// Tolerations run out by the time of a NoExecute taint: one without it begins to count now.
-  private func stamped(_ json: JSONValue, _ taint: Taint) -> JSONValue {
-    guard taint.effect == .noExecute, taint.timeAdded == nil, var object = json.object else {
-      return json
-    }
-    object["timeAdded"] = .string(nextSecond.rfc3339)
-    return .object(object)
   }
 
   /// As node lifecycle's nodeConditionToTaintKeyStatusMap has them.
@@ -273,8 +235,8 @@ struct NodeUpkeep {
       ("MemoryPressure", "memory-pressure"), ("DiskPressure", "disk-pressure"),
       ("PIDPressure", "pid-pressure"), ("NetworkUnavailable", "network-unavailable"),
     ]
-    for (type, name) in pressures where Self.state(of: type, in: present) == "True" { add(name) }
-    let ready = Self.state(of: "Ready", in: present)
+    for (type, name) in pressures where present.isTrue(type) { add(name) }
+    let ready = present["Ready"]?.status
     if ready != "True" {
       let name = ready == "Unknown" ? "unreachable" : "not-ready"
       add(name)

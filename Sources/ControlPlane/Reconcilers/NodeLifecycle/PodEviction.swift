@@ -78,9 +78,7 @@ struct PodEviction {
 
   /// The pod's time begins with the taint, or when the pod came to the node if that was later.
   private func since(_ taint: Taint, _ pod: StoredObject) -> WallTime {
-    let conditions = pod.json["status"]?["conditions"]?.array ?? []
-    let scheduled = conditions.first { $0["type"]?.string == "PodScheduled" }
-    let bound = scheduled?["lastTransitionTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    let bound = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.lastTransitionTime
     return max(taint.timeAdded ?? now, bound ?? taint.timeAdded ?? now)
   }
 
@@ -109,20 +107,13 @@ struct PodEviction {
   }
 
   private func markNotReady(_ pod: StoredObject) -> Step {
-    var status = pod.json["status"]?.object ?? JSONObject()
-    let conditions = (status["conditions"]?.array ?? []).map { condition in
-      guard condition["type"]?.string == "Ready", var object = condition.object else {
-        return condition
-      }
-      object["status"] = "False"
-      object["lastTransitionTime"] = .string(now.rfc3339)
-      return .object(object)
+    var changed = CoreV1.Pod(pod)
+    if var ready = changed.status.conditions["Ready"] {
+      (ready.status, ready.lastTransitionTime) = ("False", now)
+      changed.status.conditions.replace(ready)
     }
-    status["conditions"] = .array(conditions)
-    var changed = pod.json
-    changed["status"] = .object(status)
     return Step(
-      [.updateStatus(from: pod, to: changed)], guards: session.guards,
+      [.updateStatus(from: pod, to: changed.json)], guards: session.guards,
       event: EventNote(
         regarding: pod, type: .warning, reason: "NodeNotReady", message: "Node is not ready"))
   }

@@ -11,7 +11,7 @@ struct ProxyCondition {
   private let report: ProxyReport?
   private let now: WallTime
 
-  private static let type: JSONValue = "ServiceProxyReady"
+  private static let type = "ServiceProxyReady"
   private static let faultsShownMax = 3
 
   init(of node: StoredObject, in view: ClusterView, now: WallTime) {
@@ -22,24 +22,16 @@ struct ProxyCondition {
 
   /// The write that brings the condition up to date; nil where it is.
   var step: Step? {
-    let conditions = node.json["status"]?["conditions"]?.array ?? []
-    let before = conditions.first { $0["type"] == Self.type }
+    var changed = CoreV1.Node(node)
+    let before = changed.status.conditions[Self.type]
     guard report != nil || before != nil else { return nil }
     let (status, reason, message) = words
-    let told = before?["message"]?.string ?? ""
-    let isTransition = before?["status"]?.string != status
-    guard isTransition || told != message else { return nil }
-    let time = JSONValue.string(now.rfc3339)
-    let condition: JSONValue = [
-      "type": Self.type, "status": .string(status), "lastHeartbeatTime": time,
-      "lastTransitionTime": isTransition ? time : before?["lastTransitionTime"] ?? time,
-      "reason": .string(reason), "message": .string(message),
-    ]
-    var changed = node.json
-    changed.edit("status") { status in
-      status["conditions"] = .array(conditions.filter { $0["type"] != Self.type } + [condition])
-    }
-    return Step([.updateStatus(from: node, to: changed)], event: news(since: told))
+    let told = before?.message ?? ""
+    guard before?.status != status || told != message else { return nil }
+    var condition = Condition(Self.type, status, reason, message)
+    condition.lastHeartbeatTime = now
+    changed.status.conditions.set(condition, at: now)
+    return Step([.updateStatus(from: node, to: changed.json)], event: news(since: told))
   }
 
   private var words: (status: String, reason: String, message: String) {

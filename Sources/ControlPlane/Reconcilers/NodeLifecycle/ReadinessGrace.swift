@@ -35,7 +35,6 @@ enum ReadinessGrace {
   }
 
   private static func lastTransition(of node: StoredObject) -> WallTime? {
-    NodeSession.readyCondition(of: node)?["lastTransitionTime"]?.string
-      .flatMap(WallTime.init(rfc3339:))
+    NodeSession.readyCondition(of: node)?.lastTransitionTime
   }
 }

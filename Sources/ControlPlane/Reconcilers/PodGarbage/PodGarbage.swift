@@ -123,9 +123,9 @@ public struct PodGarbage: Reconciler {
       return Plan([remove(pod, guards)])
     }
     guard pod.pod?.hasEnded == false else { return .nothing }
-    var failed = pod.json
-    failed.edit("status") { $0["phase"] = "Failed" }
-    return Plan([Step([.updateStatus(from: pod, to: failed)], guards: guards)])
+    var failed = CoreV1.Pod(pod)
+    failed.status.phase = "Failed"
+    return Plan([Step([.updateStatus(from: pod, to: failed.json)], guards: guards)])
   }
 
   private static func remove(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
@@ -137,37 +137,28 @@ public struct PodGarbage: Reconciler {
   private static let markType = "DisruptionTarget"
   private static let markReason = "DeletionByPodGC"
 
-  private static func markedCondition(_ pod: StoredObject) -> JSONValue? {
-    pod.json["status"]?["conditions"]?.array?.first { condition in
-      condition["type"]?.string == markType && condition["reason"]?.string == markReason
-        && condition["status"]?.string == "True"
+  private static func markedCondition(_ pod: StoredObject) -> Condition? {
+    CoreV1.Pod(pod).status.conditions.first {
+      $0.type == markType && $0.reason == markReason && $0.status == "True"
     }
   }
 
   private static func isMarked(_ pod: StoredObject) -> Bool { markedCondition(pod) != nil }
 
   private static func markedSince(_ pod: StoredObject) -> WallTime? {
-    markedCondition(pod)?["lastTransitionTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    markedCondition(pod)?.lastTransitionTime
   }
 
   private static func mark(
     _ pod: StoredObject, _ isMarked: Bool, _ now: WallTime, _ guards: [Guard]
   ) -> Step {
-    var status = pod.json["status"]?.object ?? JSONObject()
-    var conditions = (status["conditions"]?.array ?? []).filter {
-      $0["type"]?.string != markType
-    }
+    var changed = CoreV1.Pod(pod)
+    changed.status.conditions.remove(markType)
     if isMarked {
-      conditions.append([
-        "type": .string(markType), "status": "True",
-        "lastTransitionTime": .string(now.rfc3339), "reason": .string(markReason),
-        "message": "PodGC: node no longer exists",
-      ])
+      changed.status.conditions.set(
+        Condition(markType, "True", markReason, "PodGC: node no longer exists"), at: now)
     }
-    status["conditions"] = .array(conditions)
-    var changed = pod.json
-    changed["status"] = .object(status)
-    return Step([.updateStatus(from: pod, to: changed)], guards: guards)
+    return Step([.updateStatus(from: pod, to: changed.json)], guards: guards)
   }
 
   // MARK: - Too many

@@ -55,7 +55,7 @@ public struct MirrorPods: Reconciler {
     // An invalid report does not mean that the static pod is gone.
     if report?.json["failure"] != nil { return .nothing }
     let asSeen = [report.map(Guard.unchanged) ?? .absent(place)]
-    let manifest = report?.json["staticPod"]
+    let manifest = report?.json["staticPod"]?.object.map { CoreV1.Pod($0) }
     guard let mirror = view.pods(onNode: node).first(where: { Self.original(of: $0) == uid }) else {
       guard let manifest else { return .nothing }
       return Self.creation(manifest, uid: uid, on: node, guards: asSeen, in: view)
@@ -68,49 +68,40 @@ public struct MirrorPods: Reconciler {
   }
 
   private static func creation(
-    _ manifest: JSONValue, uid: String, on node: String, guards: [Guard], in view: ClusterView
+    _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [Guard], in view: ClusterView
   ) -> Plan {
-    guard let name = manifest["metadata"]?["name"]?.string, name.hasSuffix(bytes: "-" + node),
-      let namespace = manifest["metadata"]?["namespace"]?.string,
-      let key = PodSources.key(.pod, name, in: namespace), view[key] == nil,
-      var spec = manifest["spec"]?.object, isIndependent(spec),
+    let (name, namespace) = (manifest.metadata.name, manifest.metadata.namespace)
+    guard name.hasSuffix(bytes: "-" + node), let key = PodSources.key(.pod, name, in: namespace),
+      view[key] == nil, !manifest.spec.isEmpty, isIndependent(manifest.spec),
       let owner = view[ObjectKey(.node, name: node)]
     else { return .nothing }
     // Nothing tells of every namespace that is made.
     guard view[ObjectKey(.namespace, name: namespace)] != nil else {
       return Plan(lookAgain: .seconds(10))
     }
-    spec["nodeName"] = .string(node)
-    spec["tolerations"] = .array(
-      (spec["tolerations"]?.array ?? []) + [["operator": "Exists", "effect": "NoExecute"]])
-    var pod = JSONObject()
-    pod.edit("metadata") { meta in
-      for field in ["name", "namespace", "labels", "annotations"] {
-        meta[field] = manifest["metadata"]?[field]
-      }
-      meta.edit("annotations") { annotations in
-        annotations[hashKey] = .string(uid)
-        annotations["kubernetes.io/config.mirror"] = .string(uid)
-        annotations["kubernetes.io/config.source"] = "file"
-      }
-      meta["ownerReferences"] = [
-        [
-          "apiVersion": "v1", "kind": "Node", "name": .string(node), "uid": .string(owner.meta.uid),
-          "controller": true,
-        ]
-      ]
+    var pod = CoreV1.Pod.empty
+    pod.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace, $0.labels) = (name, namespace, manifest.metadata.labels)
+      $0.annotations = manifest.metadata.annotations
+      $0.annotations.merge([
+        hashKey: uid, "kubernetes.io/config.mirror": uid, "kubernetes.io/config.source": "file",
+      ])
+      $0.ownerReferences = owner.asController
+      $0.ownerReferences[0].blockOwnerDeletion = nil
     }
-    pod["spec"] = .object(spec)
-    return Plan([Step([.create(.pod, pod)], guards: guards)])
+    pod.spec = manifest.spec
+    pod.spec.nodeName = node
+    pod.spec.tolerations.append(.init { ($0.operator, $0.effect) = ("Exists", "NoExecute") })
+    return Plan([Step([.create(.pod, pod.json)], guards: guards)])
   }
 
   /// The API lets a node read what its pods name. So a report, which the node writes as it likes,
   /// must not make a pod that names anything.
-  private static func isIndependent(_ spec: JSONObject) -> Bool {
-    let references = PodReferences(of: JSONObject([.init(name: "spec", value: .object(spec))]))
-    let fields = (spec["volumes"]?.array ?? []).flatMap { $0.object?.members ?? [] }
-    return fields.allSatisfy { volumeFields.contains($0.name) }
-      && ["serviceAccountName", "serviceAccount", "resourceClaims"].allSatisfy { spec[$0] == nil }
+  private static func isIndependent(_ spec: CoreV1.PodSpec) -> Bool {
+    let references = PodReferences(of: CoreV1.Pod { $0.spec = spec })
+    return spec.volumes.flatMap(\.json.members).allSatisfy { volumeFields.contains($0.name) }
+      && spec.serviceAccountName.isEmpty && spec.serviceAccount.isEmpty
+      && spec.resourceClaims.isEmpty
       && references.secrets.isEmpty && references.configMaps.isEmpty
   }
 }

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// A pod's status with what its node reports merged in, as the kubelet's status manager does it:
-/// conditions by type, only those that are the node's.
+/// A pod's status with its node's report merged in, as the kubelet's status manager does it.
+/// Conditions are merged by type, and only those that the node owns.
 struct PodStatusMerge {
   let pod: StoredObject
   let report: StoredObject
@@ -11,104 +11,95 @@ struct PodStatusMerge {
   let isNodeSilent: Bool
   let now: WallTime
 
-  static let containerLists = [
-    "initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses",
-  ]
-
   /// The node decides these, and no other condition.
   private static let nodeConditions =
     [
       "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
-    ] + passingConditions
+    ] + transientConditions
 
-  /// These stand only as long as the node reports them.
-  private static let passingConditions = ["PodResizePending", "PodResizeInProgress"]
+  /// These are removed when the node no longer reports them.
+  private static let transientConditions = ["PodResizePending", "PodResizeInProgress"]
 
-  /// Nil where the report must not count: an ended pod never comes back.
-  var result: JSONObject? {
-    guard let known = pod.pod, let reported = report.json["status"]?.object else { return nil }
+  /// The merged status, or nil if the report must be ignored because the pod has ended.
+  var result: CoreV1.PodStatus? {
+    let reported = CoreV1.Pod(report).status
+    guard let known = pod.pod, !reported.isEmpty else { return nil }
     if known.hasEnded, report.pod?.phase != known.phase { return nil }
-    var status = pod.json["status"]?.object ?? JSONObject()
-    status["phase"] = .string((report.pod?.phase ?? .pending).rawValue)
-    for name in ["hostIP", "hostIPs", "podIP", "podIPs"] + Self.containerLists {
-      if let value = reported[name], !value.isNull { status[name] = value }
+    var status = CoreV1.Pod(pod).status
+    status.phase = (report.pod?.phase ?? .pending).rawValue
+    for name in [
+      "hostIP", "hostIPs", "podIP", "podIPs", "initContainerStatuses", "containerStatuses",
+      "ephemeralContainerStatuses",
+    ] {
+      if let value = reported.json[name], !value.isNull { status.json[name] = value }
     }
-    // The first one stands: a node forgets when it took a pod that has not begun.
-    if status["startTime"]?.string == nil { status["startTime"] = reported["startTime"] }
-    for (name, list) in [("hostIP", "hostIPs"), ("podIP", "podIPs")] where reported[list] == nil {
-      if let address = reported[name]?.string { status[list] = [["ip": .string(address)]] }
+    // The first one is kept, because a node does not persist it for a pod that has not started.
+    if status.startTime == nil { status.startTime = reported.startTime }
+    if reported.hostIPs.isEmpty, !reported.hostIP.isEmpty {
+      status.hostIPs = [.init { $0.ip = reported.hostIP }]
     }
-    // Why a pod ended may be others' to tell: the node takes nothing of it away.
-    for name in ["reason", "message"] where !known.hasEnded || reported[name] != nil {
-      status[name] = reported[name]
+    if reported.podIPs.isEmpty, !reported.podIP.isEmpty {
+      status.podIPs = [.init { $0.ip = reported.podIP }]
     }
-    let conditions = merged(reported["conditions"]?.array ?? [])
-    if !conditions.isEmpty { status["conditions"] = .array(conditions) }
+    // Another component may have recorded why the pod ended.
+    if !known.hasEnded || !reported.reason.isEmpty { status.reason = reported.reason }
+    if !known.hasEnded || !reported.message.isEmpty { status.message = reported.message }
+    status.conditions = merging(reported, into: status.conditions)
     return status
   }
 
-  private func merged(_ reported: [JSONValue]) -> [JSONValue] {
-    var conditions = pod.json["status"]?["conditions"]?.array ?? []
+  private func merging(_ report: CoreV1.PodStatus, into current: [Condition]) -> [Condition] {
+    var conditions = current
+    let reported = report.conditions
     for type in Self.nodeConditions {
-      guard var wanted = reported.first(where: { $0["type"]?.string == type })?.object else {
-        if Self.passingConditions.contains(type) {
-          conditions.removeAll { $0["type"]?.string == type }
-        }
+      guard var wanted = reported[type] else {
+        if Self.transientConditions.contains(type) { conditions.remove(type) }
         continue
       }
-      let place = conditions.firstIndex { $0["type"]?.string == type }
-      let present = place.map { conditions[$0] }
-      if type == "Ready" { withhold(&wanted, in: conditions) }
-      let status = wanted["status"]?.string
+      let present = conditions[type]
+      if type == "Ready" { applyReadinessGates(to: &wanted, in: conditions) }
       let isOfReadiness = type == "Ready" || type == "ContainersReady"
-      if isNodeSilent, isOfReadiness, status == "True" { continue }
-      // A node tells when containers began and ended, but not when a probe changed its verdict.
-      if isOfReadiness, present != nil { wanted["lastTransitionTime"] = nil }
-      // A new pod is unready since its start. StatefulSets tell by this that it never served.
-      if isOfReadiness, present == nil, wanted["status"] == "False", report.pod?.hasEnded != true {
-        wanted["lastTransitionTime"] =
-          report.json["status"]?["startTime"] ?? pod.json["metadata"]?["creationTimestamp"]
+      if isNodeSilent, isOfReadiness, wanted.status == "True" { continue }
+      var since = wanted.lastTransitionTime
+      // A node reports when containers started and ended, but not when a probe's result changed.
+      if isOfReadiness, present != nil { since = nil }
+      // A new pod is unready since its start, which tells StatefulSets that it was never ready.
+      if isOfReadiness, present == nil, wanted.status == "False", self.report.pod?.hasEnded != true
+      {
+        since = report.startTime ?? pod.meta.creationTime
       }
-      wanted["lastTransitionTime"] = transition(from: present, to: wanted)
-      if let place {
-        conditions[place] = .object(wanted)
-      } else {
-        conditions.append(.object(wanted))
-      }
+      wanted.lastTransitionTime = transitionTime(from: present, to: wanted.status, reported: since)
+      conditions.replace(wanted)
     }
     return conditions
   }
 
-  /// When the condition took its state: as the node saw it, unless others changed it since.
-  private func transition(from present: JSONValue?, to wanted: JSONObject) -> JSONValue {
-    let last = present?["lastTransitionTime"]
-    if let present, let last, present["status"] == wanted["status"] { return last }
-    guard let reported = wanted["lastTransitionTime"]?.string.flatMap(WallTime.init(rfc3339:)),
-      reported > last?.string.flatMap(WallTime.init(rfc3339:)) ?? WallTime(milliseconds: .min)
-    else { return .string(now.rfc3339) }
-    return .string(reported.rfc3339)
+  /// Returns the time that the node reported, unless the condition has changed since then.
+  private func transitionTime(from present: Condition?, to status: String, reported: WallTime?)
+    -> WallTime
+  {
+    let last = present?.lastTransitionTime
+    if let last, present?.status == status { return last }
+    guard let reported, reported > last ?? WallTime(milliseconds: .min) else { return now }
+    return reported
   }
 
   /// A pod is ready only when the conditions that its readiness gates name are True
   /// (kubelet status.GenerateReadyCondition).
-  private func withhold(_ ready: inout JSONObject, in conditions: [JSONValue]) {
-    guard ready["status"]?.string == "True" else { return }
+  private func applyReadinessGates(to ready: inout Condition, in conditions: [Condition]) {
+    guard ready.status == "True" else { return }
     var unmet: [String] = []
-    for gate in pod.json["spec"]?["readinessGates"]?.array ?? [] {
-      guard let type = gate["conditionType"]?.string else { continue }
-      guard let condition = conditions.first(where: { $0["type"]?.string == type }) else {
+    for type in CoreV1.Pod(pod).spec.readinessGates.map(\.conditionType) {
+      guard let status = conditions[type]?.status else {
         unmet.append("corresponding condition of pod readiness gate \"\(type)\" does not exist.")
         continue
       }
-      let status = condition["status"]?.string ?? "Unknown"
       if status != "True" {
         unmet.append("the status of pod readiness gate \"\(type)\" is not \"True\", but \(status)")
       }
     }
     guard !unmet.isEmpty else { return }
-    ready["status"] = "False"
-    ready["reason"] = "ReadinessGatesNotReady"
-    ready["message"] = .string(unmet.joined(separator: ", "))
-    ready["lastTransitionTime"] = nil
+    (ready.status, ready.reason) = ("False", "ReadinessGatesNotReady")
+    (ready.message, ready.lastTransitionTime) = (unmet.joined(separator: ", "), nil)
   }
 }

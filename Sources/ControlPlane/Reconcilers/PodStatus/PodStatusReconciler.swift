@@ -63,15 +63,15 @@ public struct PodStatusReconciler: Reconciler {
     let merge = PodStatusMerge(
       pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: now)
     guard let merged = merge.result else { return .nothing }
-    var wanted = pod.json
-    wanted["status"] = .object(merged)
-    guard !pod.isSame(as: wanted) else { return .nothing }
-    let (status, note) = PodTrouble(pod: pod, status: merged).told
-    wanted["status"] = .object(status)
+    var wanted = CoreV1.Pod(pod)
+    wanted.status = merged
+    guard !pod.isSame(as: wanted.json) else { return .nothing }
+    let (status, note) = PodTrouble(pod: pod, status: merged).nextWrite
+    wanted.status = status
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return Plan([Step([.updateStatus(from: pod, to: wanted)], guards: guards, event: note)])
+    return Plan([Step([.updateStatus(from: pod, to: wanted.json)], guards: guards, event: note)])
   }
 
   /// The node has acted on the deletion, and nothing of the pod runs any more.
@@ -79,8 +79,6 @@ public struct PodStatusReconciler: Reconciler {
     guard desired.meta.isBeingDeleted, report.pod?.hasEnded == true,
       let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision
     else { return false }
-    return PodStatusMerge.containerLists.allSatisfy { list in
-      (report.json["status"]?[list]?.array ?? []).allSatisfy { $0["state"]?["running"] == nil }
-    }
+    return CoreV1.Pod(report).status.allContainerStatuses.allSatisfy { $0.state.running == nil }
   }
 }

@@ -54,7 +54,8 @@ struct DeletionOrder {
       isReady: pod?.isReady ?? false,
       cost: cost(object.meta.annotations["controller.kubernetes.io/pod-deletion-cost"]),
       kin: related[node] ?? 0, readyFor: power(since: pod?.readySince, now),
-      restarts: restarts(object.json), age: power(since: object.meta.creationTime, now),
+      restarts: CoreV1.Pod(object).status.containerStatuses.map(\.restartCount).max() ?? 0,
+      age: power(since: object.meta.creationTime, now),
       uid: object.meta.uid)
   }
 
@@ -95,11 +96,5 @@ struct DeletionOrder {
     guard !overflow, passed > 0 else { return -1 }
     let (nanoseconds, tooLong) = passed.multipliedReportingOverflow(by: 1_000_000)
     return 63 - (tooLong ? 0 : nanoseconds.leadingZeroBitCount)
-  }
-
-  /// The most restarts of one container.
-  private static func restarts(_ pod: JSONObject) -> Int64 {
-    let containers = pod["status"]?["containerStatuses"]?.array ?? []
-    return containers.compactMap { $0["restartCount"]?.int64 }.max() ?? 0
   }
 }

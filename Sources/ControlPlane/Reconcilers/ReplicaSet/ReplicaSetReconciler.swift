@@ -67,7 +67,9 @@ public struct ReplicaSetReconciler: WorkloadController {
       return .burst(of: steps)
     }
     let status = Self.status(of: set, spec, pods, counts)
-    if !set.isSame(as: status) { steps.append(Step([.updateStatus(from: set, to: status)])) }
+    if !set.isSame(as: status.json) {
+      steps.append(Step([.updateStatus(from: set, to: status.json)]))
+    }
     return Plan(steps, lookAgain: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
@@ -81,21 +83,19 @@ public struct ReplicaSetReconciler: WorkloadController {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let isShort = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var status = Self.status(of: set, spec, pods, counts)
+    var updated = Self.status(of: set, spec, pods, counts)
+    var conditions = AppsV1.ReplicaSet(set).status.conditions
     var event: EventNote?
-    status.edit("status") { status in
-      var conditions = Conditions(set.json["status"])
-      // One failure is told once, in the words of the first.
-      if conditions[Self.failure]?["status"] != "True" {
-        let warning = PodControl(of: set).failure(rejection, creating: isShort)
-        conditions.state(
-          .init(Self.failure, "True", warning.reason, rejection.message), at: context.now)
-        event = warning
-      }
-      status["conditions"] = .array(conditions.list)
+    // Only the first failure is reported.
+    if !conditions.isTrue(Self.failure) {
+      let warning = PodControl(of: set).failure(rejection, creating: isShort)
+      conditions.set(
+        .init(Self.failure, "True", warning.reason, rejection.message), at: context.now)
+      event = warning
     }
-    if set.isSame(as: status) { return .nothing }
-    return Plan([Step([.updateStatus(from: set, to: status)], event: event)])
+    updated.status.conditions = conditions
+    if set.isSame(as: updated.json) { return .nothing }
+    return Plan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
   }
 
   /// apps/v1 ReplicaSetReplicaFailure.
@@ -127,35 +127,29 @@ public struct ReplicaSetReconciler: WorkloadController {
   ) -> Plan {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
-    let status = status(of: set, spec, pods, counts)
+    let status = status(of: set, spec, pods, counts).json
     return set.isSame(as: status) ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
   }
 
-  /// The ReplicaSet with what its status should say (apps/v1 ReplicaSetStatus).
+  /// Returns the ReplicaSet with its current status.
   private static func status(
     of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts
-  ) -> JSONObject {
-    let wanted = spec.template.labels
+  ) -> AppsV1.ReplicaSet {
+    let wanted = spec.template.metadata.labels.entries
     let labeled = pods.count { pod in
       let labels = pod.meta.labels
-      return wanted.allSatisfy { labels[$0.key] == $0.value }
+      return wanted.allSatisfy { labels[$0.name] == $0.value }
     }
-    var object = set.json
-    object.edit("status") { status in
-      status["replicas"] = .number(Int64(pods.count))
-      status.setCount("fullyLabeledReplicas", Int64(labeled))
-      status.setCount("readyReplicas", Int64(counts.ready))
-      status.setCount("availableReplicas", Int64(counts.available))
-      status.setCount("observedGeneration", set.meta.generation)
-      // Whoever asks again after a failure says so anew.
-      var conditions = Conditions(.object(status))
-      conditions.remove(failure)
-      if conditions.list.isEmpty {
-        status["conditions"] = nil
-      } else {
-        status["conditions"] = .array(conditions.list)
-      }
-    }
-    return object
+    var updated = AppsV1.ReplicaSet(set)
+    var status = updated.status
+    status.replicas = Int64(pods.count)
+    status.fullyLabeledReplicas = Int64(labeled)
+    status.readyReplicas = Int64(counts.ready)
+    status.availableReplicas = Int64(counts.available)
+    status.observedGeneration = set.meta.generation
+    // `explain` sets it again if the next attempt fails too.
+    status.conditions.remove(failure)
+    updated.status = status
+    return updated
   }
 }

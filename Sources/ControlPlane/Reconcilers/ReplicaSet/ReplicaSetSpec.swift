@@ -6,16 +6,15 @@ struct ReplicaSetSpec {
   let replicas: Int64
   let minReadySeconds: Int64
   let selector: LabelSelector
-  let template: PodTemplate
+  let template: CoreV1.PodTemplateSpec
 
-  /// Nil for one that no validation lets through: it would make pods without end.
+  /// Returns nil for an invalid selector.
   init?(_ set: StoredObject) {
-    guard let spec = set.json["spec"], let template = spec["template"],
-      let selector = LabelSelector(ofWorkload: set)
-    else { return nil }
-    self.template = PodTemplate(ConfigurationPins.resolved(template))
+    guard let selector = LabelSelector(ofWorkload: set) else { return nil }
+    let spec = AppsV1.ReplicaSet(set).spec
     self.selector = selector
-    replicas = spec.count("replicas") ?? 1
-    minReadySeconds = spec.count("minReadySeconds") ?? 0
+    template = ConfigurationPins.resolved(spec.template)
+    replicas = spec.replicas?.asCount ?? 1
+    minReadySeconds = max(0, spec.minReadySeconds)
   }
 }

@@ -21,9 +21,9 @@ public struct ProcessClassReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard view[Self.key] == nil else { return .nothing }
-    var json = JSONObject()
-    json["metadata"] = ["name": .string(Self.key.name)]
-    json["handler"] = "process"
-    return Plan([Step([.create(.runtimeClass, json)])])
+    let runtimeClass = NodeV1.RuntimeClass {
+      ($0.metadata.name, $0.handler) = (Self.key.name, "process")
+    }
+    return Plan([Step([.create(.runtimeClass, runtimeClass.json)])])
   }
 }

@@ -19,15 +19,13 @@ struct PodSignature: Hashable {
   let claimant: String?
 
   init(_ pod: StoredObject) {
-    let (resident, json) = (AssignedPod(pod), pod.json)
+    let (resident, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
     (demands, cohort, siblings) = (resident.demands, resident.cohort, resident.siblings)
     priority = resident.priority
-    let spec = json["spec"]
-    mayPreempt = spec?["preemptionPolicy"]?.string != "Never"
+    mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName
-    let containers = (spec?["initContainers"]?.array ?? []) + (spec?["containers"]?.array ?? [])
-    images = containers.compactMap { $0["image"]?.string }
-    claimsDevices = spec?["resourceClaims"]?.array?.isEmpty == false
+    images = (spec.initContainers + spec.containers).map(\.image).filter { !$0.isEmpty }
+    claimsDevices = !spec.resourceClaims.isEmpty
     nominatedNode = pod.nominatedNode
     claimant = pod.pod?.claims.isEmpty == false ? pod.meta.uid : nil
   }
@@ -39,7 +37,8 @@ extension StoredObject {
   }
 
   var nominatedNode: String? {
-    json["status"]?["nominatedNodeName"]?.string.flatMap { $0.isEmpty ? nil : $0 }
+    let name = CoreV1.Pod(self).status.nominatedNodeName
+    return name.isEmpty ? nil : name
   }
 
   /// Names a namespaced object in messages: `default/web`.

@@ -36,39 +36,24 @@ struct UnschedulableNote {
 
   // MARK: - The condition
 
-  private var condition: JSONValue? {
-    pod.json["status"]?["conditions"]?.array?.first { $0["type"]?.string == "PodScheduled" }
-  }
+  private var condition: Condition? { CoreV1.Pod(pod).status.conditions["PodScheduled"] }
 
   private var isTold: Bool {
-    condition?["status"]?.string == "False" && condition?["reason"]?.string == "Unschedulable"
+    condition?.status == "False" && condition?.reason == "Unschedulable"
       && pod.nominatedNode == nominatedNode
   }
 
-  private var hasMessage: Bool { condition?["message"]?.string == verdict.message }
+  private var hasMessage: Bool { condition?.message == verdict.message }
 
   private var tell: Step {
-    var wanted = JSONObject()
-    wanted["type"] = "PodScheduled"
-    wanted["status"] = "False"
-    wanted["lastProbeTime"] = .null
-    let since = condition?["status"]?.string == "False" ? condition?["lastTransitionTime"] : nil
-    wanted["lastTransitionTime"] = since ?? .string(now.rfc3339)
-    wanted["reason"] = "Unschedulable"
-    wanted["message"] = .string(verdict.message)
-    var status = pod.json["status"]?.object ?? JSONObject()
-    var conditions = (status["conditions"]?.array ?? []).filter {
-      $0["type"]?.string != "PodScheduled"
-    }
-    conditions.append(.object(wanted))
-    status["conditions"] = .array(conditions)
-    status["nominatedNodeName"] = nominatedNode.map(JSONValue.string)
-    var changed = pod.json
-    changed["status"] = .object(status)
+    var changed = CoreV1.Pod(pod)
+    changed.status.conditions.set(
+      Condition("PodScheduled", "False", "Unschedulable", verdict.message), at: now)
+    changed.status.nominatedNodeName = nominatedNode ?? ""
     let event = EventNote(
       regarding: pod, type: .warning, reason: "FailedScheduling", message: verdict.message)
-    let isNews = !verdict.hasReasons(of: condition?["message"]?.string ?? "")
-    return Step([.updateStatus(from: pod, to: changed)], event: isNews ? event : nil)
+    let isNews = !verdict.hasReasons(of: condition?.message ?? "")
+    return Step([.updateStatus(from: pod, to: changed.json)], event: isNews ? event : nil)
   }
 
   // MARK: - The annotation
@@ -93,12 +78,8 @@ struct UnschedulableNote {
   }
 
   private var keepVerdicts: Step {
-    var metadata = pod.json["metadata"]?.object ?? JSONObject()
-    var annotations = metadata["annotations"]?.object ?? JSONObject()
-    annotations[Scheduler.verdictsAnnotation] = .string(dated)
-    metadata["annotations"] = .object(annotations)
-    var changed = pod.json
-    changed["metadata"] = .object(metadata)
-    return Step([.update(from: pod, to: changed)])
+    var changed = CoreV1.Pod(pod)
+    changed.metadata.annotations[Scheduler.verdictsAnnotation] = dated
+    return Step([.update(from: pod, to: changed.json)])
   }
 }

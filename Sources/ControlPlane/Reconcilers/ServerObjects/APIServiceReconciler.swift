@@ -31,17 +31,14 @@ public struct APIServiceReconciler: Reconciler {
   /// The objects, in the order of their rows.
   static let objects: [(key: ObjectKey, object: JSONObject)] = rows.map { row in
     let name = "\(row.version).\(row.group)"
-    var spec = JSONObject()
-    if !row.group.isEmpty { spec["group"] = .string(row.group) }
-    spec["version"] = .string(row.version)
-    spec["groupPriorityMinimum"] = .number(row.of)
-    spec["versionPriority"] = .number(row.own)
-    let labels = JSONObject([.init(name: label, value: "onstart")])
-    let metadata: JSONValue = ["name": .string(name), "labels": .object(labels)]
-    let object = JSONObject([
-      .init(name: "metadata", value: metadata), .init(name: "spec", value: .object(spec)),
-    ])
-    return (ObjectKey(.apiService, name: name), object)
+    var service = APIRegistrationV1.APIService.empty
+    service.metadata.name = name
+    service.metadata.labels[label] = "onstart"
+    service.spec = .init {
+      ($0.group, $0.version) = (row.group, row.version)
+      ($0.groupPriorityMinimum, $0.versionPriority) = (row.of, row.own)
+    }
+    return (ObjectKey(.apiService, name: name), service.json)
   }
 
   public init() {}
@@ -57,13 +54,13 @@ public struct APIServiceReconciler: Reconciler {
     let intents = Self.objects.compactMap { key, wanted -> Intent? in
       guard let old = view[key] else { return .create(.apiService, wanted) }
       // Without the label it is somebody's own. `kubectl apply` adds a Service and keeps the label.
-      guard old.meta.labels[Self.label] != nil, old.json["spec"]?["service"] == nil,
-        !old.meta.isBeingDeleted,
-        old.json["spec"] != wanted["spec"]
+      var updated = APIRegistrationV1.APIService(old)
+      let spec = APIRegistrationV1.APIService(wanted).spec
+      guard old.meta.labels[Self.label] != nil, updated.spec.service == nil,
+        !old.meta.isBeingDeleted, updated.spec != spec
       else { return nil }
-      var object = old.json
-      object["spec"] = wanted["spec"]
-      return .update(from: old, to: object)
+      updated.spec = spec
+      return .update(from: old, to: updated.json)
     }
     return Plan(intents.map { Step([$0]) }, order: .independent)
   }

@@ -32,21 +32,18 @@ public struct AuthenticationTrustReconciler: Reconciler {
   ) -> Plan {
     guard view[ObjectKey(.namespace, name: Self.key.namespace)] != nil else { return .nothing }
     let present = view[Self.key]
-    let said = present?.json["data"]?.object ?? JSONObject()
-    let data = completed(said)
-    guard data != said, present?.meta.isBeingDeleted != true else { return .nothing }
-    let metadata: JSONValue = [
-      "name": .string(Self.key.name), "namespace": .string(Self.key.namespace),
-    ]
-    var object = present?.json ?? JSONObject([.init(name: "metadata", value: metadata)])
-    object["data"] = .object(data)
+    var map = CoreV1.ConfigMap(present?.json ?? Self.key.emptyObject)
+    let data = completed(map.data)
+    guard data != map.data, present?.meta.isBeingDeleted != true else { return .nothing }
+    map.data = data
+    let object = map.json
     return Plan([
       Step([present.map { .update(from: $0, to: object) } ?? .create(.configMap, object)])
     ])
   }
 
   /// What others have added is good too, and stays.
-  private func completed(_ said: JSONObject) -> JSONObject {
+  private func completed(_ said: StringMap) -> StringMap {
     var data = said
     Self.add(certificates: facts.clientCertificates, to: &data["client-ca-file"])
     guard !facts.proxyCertificates.isEmpty else { return data }
@@ -60,19 +57,19 @@ public struct AuthenticationTrustReconciler: Reconciler {
     return data
   }
 
-  private static func add(certificates: String, to field: inout JSONValue?) {
-    let said = field?.string ?? ""
+  private static func add(certificates: String, to field: inout String?) {
+    let said = field ?? ""
     guard !certificates.isEmpty, !said.contains(certificates) else { return }
     // Each certificate begins a line (RFC 7468, section 2).
     let joint = said.isEmpty || said.hasSuffix("\n") ? "" : "\n"
-    field = .string(said + joint + certificates)
+    field = said + joint + certificates
   }
 
   /// The field holds a list as a text of JSON. Anything else in it is replaced.
-  private static func add(words: [String], to field: inout JSONValue?) {
-    let said = try? JSONValue(parsing: Bytes(field?.string ?? "")).array?.compactMap(\.string)
+  private static func add(words: [String], to field: inout String?) {
+    let said = try? JSONValue(parsing: Bytes(field ?? "")).array?.compactMap(\.string)
     let missing = words.filter { said?.contains($0) != true }
     guard said == nil || !missing.isEmpty else { return }
-    field = .string(JSONValue.strings((said ?? []) + missing).text())
+    field = JSONValue.strings((said ?? []) + missing).text()
   }
 }

@@ -71,17 +71,13 @@ public struct FlowControlReconciler: Reconciler {
     let isThere = view[ObjectKey(.priorityLevel, name: level)] != nil
     let text =
       "This FlowSchema references the PriorityLevelConfiguration object named \"\(level)\" "
-    var object = schema.json
-    object.edit("status") { status in
-      var conditions = Conditions(.object(status))
-      conditions.state(
-        .init(
-          "Dangling", isThere ? "False" : "True", isThere ? "Found" : "NotFound",
-          text + (isThere ? "and it exists" : "but there is no such object")),
-        at: context.now)
-      status["conditions"] = .array(conditions.list)
-    }
-    if object == schema.json { return .nothing }
-    return Plan([Step([.updateStatus(from: schema, to: object)])])
+    var updated = Common.Object(schema)
+    updated.status.conditions.set(
+      .init(
+        "Dangling", isThere ? "False" : "True", isThere ? "Found" : "NotFound",
+        text + (isThere ? "and it exists" : "but there is no such object")),
+      at: context.now)
+    if updated.json == schema.json { return .nothing }
+    return Plan([Step([.updateStatus(from: schema, to: updated.json)])])
   }
 }

@@ -22,11 +22,11 @@ public struct ServiceAddressReconciler: Reconciler {
   static let manager = "ipallocator.k8s.io"
   private static let familyLabel = "ipaddress.kubernetes.io/ip-family"
   static let range = ServiceRanges.published
-  private let networks: [JSONValue]
+  private let networks: [String]
 
   /// The IPv4 range must be the one that the writers of Services have.
   public init(ranges: ServiceRanges = ServiceRanges()) {
-    networks = ranges.networks.map { .string($0.description) }
+    networks = ranges.networks.map(\.description)
   }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -86,27 +86,23 @@ public struct ServiceAddressReconciler: Reconciler {
 
   private func keepRange(in view: ClusterView, _ context: PlanContext) -> Plan {
     guard let present = view[Self.range] else {
-      let object = JSONObject([
-        .init(name: "metadata", value: ["name": .string(Self.range.name)]),
-        .init(name: "spec", value: ["cidrs": .array(networks)]),
-      ])
-      return Plan([Step([.create(.serviceCIDR, object)])])
+      let range = NetworkingV1.ServiceCIDR {
+        ($0.metadata.name, $0.spec.cidrs) = (Self.range.name, networks)
+      }
+      return Plan([Step([.create(.serviceCIDR, range.json)])])
     }
     guard !present.meta.isBeingDeleted else { return .nothing }
-    var object = present.json
-    // The API lets a second range be added, but none be changed or taken away.
-    if let listed = object["spec"]?["cidrs"]?.array, listed.count < networks.count {
-      object["spec"] = ["cidrs": .array(listed + networks.dropFirst(listed.count))]
-      return Plan([Step([.update(from: present, to: object)])])
+    var updated = NetworkingV1.ServiceCIDR(present)
+    // The API lets a second range be added, but none be changed or removed.
+    let listed = updated.spec.cidrs
+    if !listed.isEmpty, listed.count < networks.count {
+      updated.spec.cidrs += networks.dropFirst(listed.count)
+      return Plan([Step([.update(from: present, to: updated.json)])])
     }
-    object.edit("status") { status in
-      var conditions = Conditions(.object(status))
-      conditions.state(
-        .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
-      status["conditions"] = .array(conditions.list)
-    }
-    if object == present.json { return .nothing }
-    return Plan([Step([.updateStatus(from: present, to: object)])])
+    updated.status.conditions.set(
+      .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
+    if present.isSame(as: updated.json) { return .nothing }
+    return Plan([Step([.updateStatus(from: present, to: updated.json)])])
   }
 
   // MARK: - One address
@@ -121,26 +117,23 @@ public struct ServiceAddressReconciler: Reconciler {
       else { return .nothing }
       return Plan([Step([.delete(present, DeleteOptions())], guards: [.absent(allocation)])])
     }
-    let parent: JSONValue = [
-      "resource": "services", "namespace": taken.json["namespace"] ?? "",
-      "name": taken.json["name"] ?? "",
-    ]
+    let parent = NetworkingV1.ParentReference {
+      $0.resource = "services"
+      $0.namespace = taken.json["namespace"]?.string ?? ""
+      $0.name = taken.json["name"]?.string ?? ""
+    }
     guard let present else {
-      let labels = JSONObject([
-        .init(name: familyLabel, value: key.name.contains(":") ? "IPv6" : "IPv4"),
-        .init(name: managerLabel, value: .string(manager)),
+      var address = NetworkingV1.IPAddress.empty
+      address.metadata.name = key.name
+      address.metadata.labels = StringMap([
+        familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
-      let object = JSONObject([
-        .init(name: "metadata", value: ["name": .string(key.name), "labels": .object(labels)]),
-        .init(name: "spec", value: ["parentRef": parent]),
-      ])
-      return Plan([Step([.create(.ipAddress, object)], guards: [.exists(taken)])])
+      address.spec.parentRef = parent
+      return Plan([Step([.create(.ipAddress, address.json)], guards: [.exists(taken)])])
     }
-    guard present.json["spec"]?["parentRef"] != parent, !present.meta.isBeingDeleted else {
-      return .nothing
-    }
-    var object = present.json
-    object["spec"] = ["parentRef": parent]
-    return Plan([Step([.update(from: present, to: object)], guards: [.exists(taken)])])
+    var updated = NetworkingV1.IPAddress(present)
+    guard updated.spec.parentRef != parent, !present.meta.isBeingDeleted else { return .nothing }
+    updated.spec.parentRef = parent
+    return Plan([Step([.update(from: present, to: updated.json)], guards: [.exists(taken)])])
   }
 }

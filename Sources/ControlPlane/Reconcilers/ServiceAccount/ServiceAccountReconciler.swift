@@ -21,7 +21,7 @@ public struct ServiceAccountReconciler: Reconciler {
     guard let namespace = NamespaceContent.living(key, in: view) else { return .nothing }
     let account = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     guard view[account] == nil else { return .nothing }
-    return Plan([Step([.create(.serviceAccount, NamespaceContent.object(account))])])
+    return Plan([Step([.create(.serviceAccount, account.emptyObject)])])
   }
 }
 
@@ -57,15 +57,13 @@ public struct RootCertificatePublisher: Reconciler {
       return .nothing
     }
     let key = ObjectKey(.configMap, namespace: namespace, name: Self.map)
-    let data: JSONValue = ["ca.crt": .string(certificates)]
     let old = view[key]
-    var object = old?.json ?? NamespaceContent.object(key)
-    object["data"] = data
+    var map = CoreV1.ConfigMap(old?.json ?? key.emptyObject)
+    map.data = StringMap(["ca.crt": certificates])
     if (old?.meta.annotations[Self.noteKey] ?? "").isEmpty {
-      object.edit("metadata") { meta in
-        meta.edit("annotations") { $0[Self.noteKey] = .string(Self.note) }
-      }
+      map.metadata.annotations[Self.noteKey] = Self.note
     }
+    let object = map.json
     guard let old else { return Plan([Step([.create(.configMap, object)])]) }
     guard object != old.json, !old.meta.isBeingDeleted else { return .nothing }
     return Plan([Step([.update(from: old, to: object)])])
@@ -90,10 +88,5 @@ private enum NamespaceContent {
       !namespace.meta.isBeingDeleted
     else { return nil }
     return key.name
-  }
-
-  static func object(_ key: ObjectKey) -> JSONObject {
-    let meta: JSONValue = ["name": .string(key.name), "namespace": .string(key.namespace)]
-    return JSONObject([.init(name: "metadata", value: meta)])
   }
 }

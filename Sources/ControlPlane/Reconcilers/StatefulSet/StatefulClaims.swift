@@ -10,7 +10,7 @@ import ReconcilerKit
 struct StatefulClaims {
   private let members: StatefulMembers
   private let view: ClusterView
-  private let templates: [JSONValue]
+  private let templates: [CoreV1.PersistentVolumeClaim]
   private let goesWithSet: Bool
   private let goesWhenScaled: Bool
 
@@ -19,10 +19,10 @@ struct StatefulClaims {
   init(_ members: StatefulMembers, in view: ClusterView) {
     self.members = members
     self.view = view
-    templates = members.set.spec["volumeClaimTemplates"]?.array ?? []
-    let policy = members.set.spec["persistentVolumeClaimRetentionPolicy"]
-    goesWithSet = policy?["whenDeleted"] == "Delete"
-    goesWhenScaled = policy?["whenScaled"] == "Delete"
+    templates = members.spec.volumeClaimTemplates
+    let policy = members.spec.persistentVolumeClaimRetentionPolicy
+    goesWithSet = policy?.whenDeleted == "Delete"
+    goesWhenScaled = policy?.whenScaled == "Delete"
   }
 
   /// Returns the claims for a new pod, or nil while one is missing or about to vanish.
@@ -40,24 +40,20 @@ struct StatefulClaims {
     guard !missing.isEmpty else { return [] }
     return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
       let name = identity.claimName(for: template)
-      var claim = (template.object ?? JSONObject()).without("apiVersion", "kind", "status")
-      claim.edit("metadata") { meta in
-        meta["name"] = .string(name)
-        meta["namespace"] = .string(statefulSet.meta.namespace)
-        for label in members.set.spec["selector"]?["matchLabels"]?.object?.members ?? [] {
-          meta.edit("labels") { $0[label.name] = label.value }
-        }
-      }
+      var claim = CoreV1.PersistentVolumeClaim(
+        template.json.without("apiVersion", "kind", "status"))
+      claim.metadata.name = name
+      claim.metadata.namespace = statefulSet.meta.namespace
+      claim.metadata.labels.merge(members.spec.selector?.matchLabels.dictionary ?? [:])
       // An operator may name itself in the template, and a claim has one controller at most.
-      let owners = template["metadata"]?["ownerReferences"]?.array ?? []
-      let isFree = !owners.contains { $0["controller"] == true }
+      let isFree = !template.metadata.ownerReferences.contains { $0.controller == true }
       if goesWithSet, isFree, let owner = reference(to: statefulSet) {
-        claim = claim.adding(owner: owner)
+        claim.json = claim.json.adding(owner: owner)
       }
       let message =
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
       return Step(
-        [.create(.persistentVolumeClaim, claim)], guards: [.unchanged(statefulSet)],
+        [.create(.persistentVolumeClaim, claim.json)], guards: [.unchanged(statefulSet)],
         event: EventNote(regarding: statefulSet, reason: "SuccessfulCreate", message: message))
     }
   }
@@ -92,7 +88,9 @@ struct StatefulClaims {
     return Step([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
   }
 
-  private func claim(from template: JSONValue, of identity: StatefulIdentity) -> StoredObject? {
+  private func claim(from template: CoreV1.PersistentVolumeClaim, of identity: StatefulIdentity)
+    -> StoredObject?
+  {
     view[statefulSet.neighbour(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 

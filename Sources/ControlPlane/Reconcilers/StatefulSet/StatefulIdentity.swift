@@ -15,30 +15,26 @@ struct StatefulIdentity {
   }
 
   /// Returns the name of the claim that comes from one of the `volumeClaimTemplates`.
-  func claimName(for template: JSONValue) -> String {
-    "\(template["metadata"]?["name"]?.string ?? "")-\(podName)"
+  func claimName(for template: CoreV1.PersistentVolumeClaim) -> String {
+    "\(template.metadata.name)-\(podName)"
   }
 
   /// Returns the pod in a revision. Its claims displace the template's volumes of the same name.
-  func pod(of revision: ControllerRevision) -> JSONObject {
+  func pod(of revision: ControllerRevision) -> CoreV1.Pod {
     var labels = labels
     labels[ControllerRevision.podLabel] = revision.label
-    let setSpec = set.json["spec"]
-    let claims = (setSpec?["volumeClaimTemplates"]?.array ?? []).map { template -> JSONValue in
-      [
-        "name": template["metadata"]?["name"] ?? "",
-        "persistentVolumeClaim": ["claimName": .string(claimName(for: template))],
-      ]
-    }
-    var pod = revision.template.pod(named: podName, of: set, labels: labels)
-    pod.edit("spec") { spec in
-      spec["hostname"] = .string(podName)
-      spec["subdomain"] = setSpec?["serviceName"]
-      let others = (spec["volumes"]?.array ?? []).filter { volume in
-        !claims.contains { $0["name"] == volume["name"] }
+    let spec = AppsV1.StatefulSet(set).spec
+    let claims = spec.volumeClaimTemplates.map { template in
+      CoreV1.Volume {
+        $0.name = template.metadata.name
+        $0.persistentVolumeClaim = .init { $0.claimName = claimName(for: template) }
       }
-      spec["volumes"] = .array(claims + others)
     }
+    let names = Set(claims.map(\.name))
+    var pod = revision.template.pod(named: podName, of: set, labels: labels)
+    pod.spec.hostname = podName
+    pod.spec.subdomain = spec.serviceName
+    pod.spec.volumes = claims + pod.spec.volumes.filter { !names.contains($0.name) }
     return pod
   }
 
@@ -46,11 +42,9 @@ struct StatefulIdentity {
   func relabel(_ pod: StoredObject) -> Step? {
     let lacking = labels.filter { pod.meta.labels[$0.key] != $0.value }
     guard !lacking.isEmpty else { return nil }
-    var changed = pod.json
-    for (name, value) in lacking.sorted(by: <) {
-      changed.edit("metadata") { meta in meta.edit("labels") { $0[name] = .string(value) } }
-    }
-    return Step([.update(from: pod, to: changed)])
+    var changed = CoreV1.Pod(pod)
+    changed.metadata.labels.merge(lacking)
+    return Step([.update(from: pod, to: changed.json)])
   }
 }
 

@@ -5,6 +5,9 @@ import Objects
 /// The pods of a StatefulSet by their ordinals, beside the ordinals and revisions that it wants.
 struct StatefulMembers {
   let set: RevisedSet
+  let spec: AppsV1.StatefulSetSpec
+  /// The settings of the rolling update, or nil if the strategy is `OnDelete`.
+  let rollingUpdate: AppsV1.RollingUpdateStatefulSetStrategy?
   let wanted: Range<Int64>
   /// Pods below this ordinal stay at the `current` revision.
   let firstUpdated: Int64
@@ -14,10 +17,13 @@ struct StatefulMembers {
 
   init(_ set: RevisedSet) {
     self.set = set
-    let start = set.spec["ordinals"]?.count("start") ?? 0
-    wanted = start..<start + (set.spec.count("replicas") ?? 1)
-    firstUpdated = start + (set.rollingUpdate?.count("partition") ?? 0)
-    current = set.history[set.object.json["status"]?["currentRevision"]?.string ?? ""] ?? set.head
+    spec = AppsV1.StatefulSet(set.object).spec
+    let strategy = spec.updateStrategy
+    rollingUpdate = strategy.type == "OnDelete" ? nil : strategy.rollingUpdate ?? .empty
+    let start = spec.ordinals?.start.asCount ?? 0
+    wanted = start..<start + (spec.replicas?.asCount ?? 1)
+    firstUpdated = start + (rollingUpdate?.partition?.asCount ?? 0)
+    current = set.history[AppsV1.StatefulSet(set.object).status.currentRevision] ?? set.head
     pods = set.pods.reduce(into: [:]) { pods, pod in
       if let name = OrdinalName(pod.object.meta.name) { pods[name.ordinal] = pod }
     }
@@ -38,7 +44,7 @@ struct StatefulMembers {
   /// A revision counts as broken if its rollout was abandoned, or if none of its pods was ever
   /// ready. A pod that is merely slow to start in a proven revision is thus left alone.
   func stuckOrdinals() -> Set<Int64> {
-    guard set.rollingUpdate != nil else { return [] }
+    guard rollingUpdate != nil else { return [] }
     let suspects = pods.filter {
       $0.key >= firstUpdated && !$0.value.isUpdated && $0.value.wasNeverReady
     }
@@ -55,17 +61,16 @@ struct StatefulMembers {
     let ready = set.pods.count(where: \.isReady)
     let updated = staying.count(where: \.isUpdated)
     let isRolledOut = [set.pods.count, ready, updated].allSatisfy { $0 == wanted.count }
-    var status = set.object.json["status"]?.object ?? JSONObject()
-    status["replicas"] = .number(Int64(set.pods.count))
-    status.setCount("readyReplicas", Int64(ready))
-    status["availableReplicas"] = .number(Int64(set.pods.count(where: \.isAvailable)))
-    status.setCount(
-      "currentReplicas", Int64(isRolledOut ? updated : staying.count(where: isCurrent)))
-    status.setCount("updatedReplicas", Int64(updated))
-    status["currentRevision"] = .string(isRolledOut ? set.head.label : current.label)
-    status["updateRevision"] = .string(set.head.label)
-    status["collisionCount"] = status["collisionCount"] ?? 0
-    return status
+    var status = AppsV1.StatefulSet(set.object).status
+    status.replicas = Int64(set.pods.count)
+    status.readyReplicas = Int64(ready)
+    status.availableReplicas = Int64(set.pods.count(where: \.isAvailable))
+    status.currentReplicas = Int64(isRolledOut ? updated : staying.count(where: isCurrent))
+    status.updatedReplicas = Int64(updated)
+    status.currentRevision = isRolledOut ? set.head.label : current.label
+    status.updateRevision = set.head.label
+    status.collisionCount = status.collisionCount ?? 0
+    return status.json
   }
 }
 
@@ -74,7 +79,7 @@ extension SetPod {
   fileprivate var wasNeverReady: Bool {
     guard let facts = object.pod, !facts.isReady else { return false }
     guard let changed = facts.readySince else { return true }
-    let start = object.json["status"]?.time("startTime")
+    let start = CoreV1.Pod(object).status.startTime
     return start.map { changed <= $0 } ?? (facts.phase == .pending)
   }
 }

@@ -25,7 +25,7 @@ struct StatefulRollout {
 
   init(_ members: StatefulMembers, in view: ClusterView) {
     self.members = members
-    isOrdered = members.set.spec["podManagementPolicy"] != "Parallel"
+    isOrdered = members.spec.podManagementPolicy != "Parallel"
     claims = StatefulClaims(members, in: view)
     control = PodControl(of: members.set.object)
     stuck = members.stuckOrdinals()
@@ -54,7 +54,7 @@ struct StatefulRollout {
     for ordinal in members.wanted {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
-      if let pod { mend(pod, at: ordinal) } else { create(ordinal) }
+      if let pod { repair(pod, at: ordinal) } else { create(ordinal) }
       if isOrdered || decision.steps.count >= creationsMax { return }
     }
   }
@@ -74,7 +74,7 @@ struct StatefulRollout {
     decision.steps.append(step)
   }
 
-  private mutating func mend(_ pod: SetPod, at ordinal: Int64) {
+  private mutating func repair(_ pod: SetPod, at ordinal: Int64) {
     if pod.hasEnded {
       let wait = Self.lifeMin - pod.age(at: members.set.now)
       if wait > .zero { decision.waits.append(wait) } else { delete(pod, at: ordinal) }
@@ -101,9 +101,8 @@ struct StatefulRollout {
   /// A pod's turn has come when fewer than `maxUnavailable` ordinals above it are down. Where that
   /// field is given, a healthy pod also waits while so many are down in the whole set.
   private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
-    guard let rolling = members.set.rollingUpdate else { return }
-    let given = IntOrString(json: rolling["maxUnavailable"])?
-      .scaled(of: Int64(members.wanted.count), rounding: .down)
+    guard let rolling = members.rollingUpdate else { return }
+    let given = rolling.maxUnavailable?.scaled(of: Int64(members.wanted.count), rounding: .down)
     let downMax = max(1, given ?? 1)
     var down = unhealthy
     var doneAbove: Int64 = 0

@@ -41,16 +41,15 @@ struct StatefulSetReconciler: SetController {
   }
 
   func status(ofLeaving set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
-    let minReadySeconds = set.json["spec"]?.count("minReadySeconds") ?? 0
+    let minReadySeconds = max(0, AppsV1.StatefulSet(set).spec.minReadySeconds)
     let counts = PodCounts(of: pods, minReadySeconds: minReadySeconds, now: now)
-    var status = set.json["status"]?.object ?? JSONObject()
-    status["replicas"] = .number(Int64(pods.count))
-    status["availableReplicas"] = .number(Int64(counts.available))
-    status.setCount("readyReplicas", Int64(counts.ready))
-    for field in ["currentReplicas", "updatedReplicas"] {
-      status.setCount(field, min(status[field]?.int64 ?? 0, Int64(counts.active)))
-    }
-    return status
+    var status = AppsV1.StatefulSet(set).status
+    status.replicas = Int64(pods.count)
+    status.availableReplicas = Int64(counts.available)
+    status.readyReplicas = Int64(counts.ready)
+    status.currentReplicas = min(status.currentReplicas, Int64(counts.active))
+    status.updatedReplicas = min(status.updatedReplicas, Int64(counts.active))
+    return status.json
   }
 
   func warning(of rejection: Rejection, for set: StoredObject) -> EventNote {

@@ -53,39 +53,33 @@ public struct EphemeralClaims: Reconciler {
 struct EphemeralVolume {
   let name: String
   let claim: ObjectKey
-  private let template: JSONValue
+  private let template: CoreV1.PersistentVolumeClaimTemplate
 
   static func all(of pod: StoredObject) -> [EphemeralVolume] {
-    (pod.json["spec"]?["volumes"]?.array ?? []).compactMap { volume in
-      guard let source = volume["ephemeral"]?.object, let name = volume["name"]?.string,
+    CoreV1.Pod(pod).spec.volumes.compactMap { volume in
+      guard let source = volume.ephemeral,
         let claim = PodSources.key(
-          .persistentVolumeClaim, "\(pod.meta.name)-\(name)", in: pod.meta.namespace)
+          .persistentVolumeClaim, "\(pod.meta.name)-\(volume.name)", in: pod.meta.namespace)
       else { return nil }
       return EphemeralVolume(
-        name: name, claim: claim, template: source["volumeClaimTemplate"] ?? .null)
+        name: volume.name, claim: claim, template: source.volumeClaimTemplate ?? .empty)
     }
   }
 
   /// Whether a claim has the name of one of the pod's ephemeral volumes.
   static func isClaim(_ key: ObjectKey, of pod: StoredObject) -> Bool {
     guard let name = key.name.removingPrefix("\(pod.meta.name)-") else { return false }
-    return (pod.json["spec"]?["volumes"]?.array ?? []).contains {
-      $0["name"]?.string == name && $0["ephemeral"]?.object != nil
-    }
+    return CoreV1.Pod(pod).spec.volumes.contains { $0.name == name && $0.ephemeral != nil }
   }
 
   fileprivate func claim(for pod: StoredObject) -> JSONObject {
-    let owner = OwnerReference(
-      apiVersion: "v1", kind: "Pod", name: pod.meta.name, uid: pod.meta.uid, isController: true,
-      blocksOwnerDeletion: true)
-    var json = JSONObject()
-    json.edit("metadata") { meta in
-      meta["name"] = .string(claim.name)
-      meta["namespace"] = .string(claim.namespace)
-      for field in ["labels", "annotations"] { meta[field] = template["metadata"]?[field] }
-      meta["ownerReferences"] = [owner.json]
+    var created = CoreV1.PersistentVolumeClaim.empty
+    created.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (claim.name, claim.namespace)
+      ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
+      $0.ownerReferences = pod.asController
     }
-    json["spec"] = template["spec"]
-    return json
+    created.spec = template.spec
+    return created.json
   }
 }

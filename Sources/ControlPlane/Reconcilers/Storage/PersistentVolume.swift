@@ -7,7 +7,7 @@ import ReconcilerKit
 struct PersistentVolume {
   let object: StoredObject
   let name: String
-  let spec: JSONValue
+  let spec: CoreV1.PersistentVolumeSpec
   let capacity: Quantity
   /// Nil where every node can reach the volume.
   private let nodes: [NodeTerm]?
@@ -21,9 +21,9 @@ struct PersistentVolume {
     guard let object, let key = object.objectKey, key.kind == .persistentVolume else { return nil }
     self.object = object
     name = key.name
-    spec = object.json["spec"] ?? .null
-    capacity = Quantity(json: spec["capacity"]?["storage"]) ?? .zero
-    nodes = spec["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.array?.map(NodeTerm.init)
+    spec = CoreV1.PersistentVolume(object).spec
+    capacity = spec.capacity["storage"] ?? .zero
+    nodes = spec.nodeAffinity?.required?.nodeSelectorTerms.map(NodeTerm.init)
   }
 
   /// Returns the volumes that any claim may take.
@@ -32,15 +32,15 @@ struct PersistentVolume {
   }
 
   var meta: ObjectMeta { object.meta }
-  var phase: String? { object.json["status"]?["phase"]?.string }
-  var className: String { StorageClass.name(in: object) ?? "" }
-  var reclaimPolicy: String? { spec["persistentVolumeReclaimPolicy"]?.string }
+  var phase: String { CoreV1.PersistentVolume(object).status.phase }
+  var className: String { meta.annotations[StorageClass.betaAnnotation] ?? spec.storageClassName }
+  var reclaimPolicy: String { spec.persistentVolumeReclaimPolicy }
   var provisioner: String? { meta.annotations[Self.provisionerAnnotation] }
-  var isFree: Bool { spec["claimRef"]?.object == nil }
-  var claimKey: ObjectKey? { spec["claimRef"]?.object.flatMap(ObjectKey.init(claim:)) }
-  /// Empty where the volume is free, or waits for whatever claim comes to have the name.
-  var claimUID: String { spec["claimRef"]?["uid"]?.string ?? "" }
-  private var accessModes: [JSONValue] { spec["accessModes"]?.array ?? [] }
+  var isFree: Bool { spec.claimRef == nil }
+  var claimKey: ObjectKey? { spec.claimRef.flatMap(ObjectKey.init(claim:)) }
+  /// Empty if the volume is free, or is reserved for any claim of a given name.
+  var claimUID: String { spec.claimRef?.uid ?? "" }
+  private var accessModes: [String] { spec.accessModes }
 
   /// A claim gets the least that will do: the fewest access modes, and of those the least room.
   var worth: (Int, Quantity) { (accessModes.count, capacity) }
@@ -64,16 +64,15 @@ struct PersistentVolume {
 
   /// Says in Kubernetes' words why the volume is not what the claim asks for.
   func mismatch(with claim: VolumeClaim, ignoringClass: Bool = false) -> String? {
-    func differs(_ field: String) -> Bool {
-      spec[field]?.string ?? "" != claim.spec[field]?.string ?? ""
-    }
     if meta.isBeingDeleted { return "the volume is marked for deletion \"\(name)\"" }
     if capacity < claim.request { return "requested PV is too small" }
     if !ignoringClass, className != claim.className ?? "" {
       return "storageClassName does not match"
     }
-    if differs("volumeAttributesClassName") { return "volumeAttributesClassName does not match" }
-    if differs("volumeMode") { return "incompatible volumeMode" }
+    if spec.volumeAttributesClassName ?? "" != claim.spec.volumeAttributesClassName ?? "" {
+      return "volumeAttributesClassName does not match"
+    }
+    if spec.volumeMode != claim.spec.volumeMode { return "incompatible volumeMode" }
     return claim.accessModes.allSatisfy(accessModes.contains) ? nil : "incompatible accessMode"
   }
 
@@ -82,21 +81,19 @@ struct PersistentVolume {
   /// Returns the write that makes the volume the claim's; nil where it is that already.
   func reservation(for claim: VolumeClaim) -> Intent? {
     guard isFree || claimUID != claim.meta.uid else { return nil }
-    var json = object.json
-    json.edit("spec") { $0["claimRef"] = claim.reference }
-    if isFree { json.annotate(Self.boundByControllerAnnotation, "yes") }
-    return .update(from: object, to: json)
+    var updated = CoreV1.PersistentVolume(object)
+    updated.spec.claimRef = claim.reference
+    if isFree { updated.metadata.annotations[Self.boundByControllerAnnotation] = "yes" }
+    return .update(from: object, to: updated.json)
   }
 
   /// Returns the write that puts the volume into a phase; nil where it is in it.
   func transition(to phase: String, message: String? = nil, at now: WallTime) -> Intent? {
     guard phase != self.phase else { return nil }
-    var json = object.json
-    json.edit("status") { status in
-      status["phase"] = .string(phase)
-      status["message"] = message.map(JSONValue.string)
-      status["lastPhaseTransitionTime"] = .string(now.rfc3339)
-    }
-    return .updateStatus(from: object, to: json)
+    var updated = CoreV1.PersistentVolume(object)
+    updated.status.phase = phase
+    updated.status.message = message ?? ""
+    updated.status.lastPhaseTransitionTime = now
+    return .updateStatus(from: object, to: updated.json)
   }
 }

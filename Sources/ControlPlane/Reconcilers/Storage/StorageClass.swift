@@ -5,26 +5,21 @@ import Objects
 struct StorageClass {
   let object: StoredObject
 
-  /// Returns the class that a claim or a volume names. The old annotation still comes first.
-  static func name(in object: StoredObject) -> String? {
-    object.meta.annotations["volume.beta.kubernetes.io/storage-class"]
-      ?? object.json["spec"]?["storageClassName"]?.string
-  }
+  /// Names the class of a claim or a volume, and takes precedence over `spec.storageClassName`.
+  static let betaAnnotation = "volume.beta.kubernetes.io/storage-class"
 
-  var provisioner: String { object.json["provisioner"]?.string ?? "" }
-  /// False for a class whose volumes are all made by hand.
+  var fields: StorageV1.StorageClass { StorageV1.StorageClass(object) }
+  var provisioner: String { fields.provisioner }
+  /// False for a class whose volumes are all created by hand.
   var provisions: Bool { provisioner != "kubernetes.io/no-provisioner" }
-  var waitsForConsumer: Bool { object.json["volumeBindingMode"] == "WaitForFirstConsumer" }
+  var waitsForConsumer: Bool { fields.volumeBindingMode == "WaitForFirstConsumer" }
 
-  /// Tells whether a new volume may be made for a pod on this node.
+  /// Returns whether a new volume may be created for a pod on this node.
   func provisions(on node: ObjectMeta) -> Bool {
-    let topologies = object.json["allowedTopologies"]?.array ?? []
-    func holds(_ requirement: JSONValue) -> Bool {
-      guard let label = node.labels[requirement["key"]?.string ?? ""] else { return false }
-      return requirement["values"]?.array?.contains(.string(label)) == true
-    }
-    let isAllowed = topologies.contains {
-      $0["matchLabelExpressions"]?.array?.allSatisfy(holds) == true
+    let topologies = fields.allowedTopologies
+    let isAllowed = topologies.map(\.matchLabelExpressions).contains { requirements in
+      !requirements.isEmpty
+        && requirements.allSatisfy { node.labels[$0.key].map($0.values.contains) == true }
     }
     return provisions && (topologies.isEmpty || isAllowed)
   }

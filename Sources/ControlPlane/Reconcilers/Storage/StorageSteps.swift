@@ -29,16 +29,15 @@ extension Guard {
 extension Intent {
   /// Takes a finalizer off. An object that is being deleted goes with its last one.
   static func free(_ object: StoredObject, of finalizer: String) -> Intent {
-    let rest = object.meta.finalizers.filter { $0 != finalizer }
-    var json = object.json
-    json.edit("metadata") { $0["finalizers"] = rest.isEmpty ? nil : .strings(rest) }
-    return .update(from: object, to: json)
+    var updated = Common.Object(object)
+    updated.metadata.finalizers.removeAll { $0 == finalizer }
+    return .update(from: object, to: updated.json)
   }
 }
 
 extension StoredObject {
   /// Returns the object that an Event is about, if that still exists.
   func subject(in view: ClusterView) -> StoredObject? {
-    json["involvedObject"]?["uid"]?.string.flatMap(view.object(uid:))
+    view.object(uid: CoreV1.Event(self).involvedObject.uid)
   }
 }

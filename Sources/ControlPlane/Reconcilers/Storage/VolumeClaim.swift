@@ -7,7 +7,7 @@ import ReconcilerKit
 struct VolumeClaim {
   let object: StoredObject
   let key: ObjectKey
-  let spec: JSONValue
+  let spec: CoreV1.PersistentVolumeClaimSpec
 
   /// The scheduler names the node here on which the claim's volume is to be made.
   static let selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
@@ -20,40 +20,37 @@ struct VolumeClaim {
     }
     self.object = object
     self.key = key
-    spec = object.json["spec"] ?? .null
+    spec = CoreV1.PersistentVolumeClaim(object).spec
   }
 
   var meta: ObjectMeta { object.meta }
-  var phase: String? { object.json["status"]?["phase"]?.string }
+  var status: CoreV1.PersistentVolumeClaimStatus { CoreV1.PersistentVolumeClaim(object).status }
+  var phase: String { status.phase }
   /// Empty while the claim has no volume.
-  var volumeName: String { spec["volumeName"]?.string ?? "" }
+  var volumeName: String { spec.volumeName }
   var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: volumeName) }
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
   var isForOnePod: Bool { accessModes.contains("ReadWriteOncePod") }
   var selectedNode: String? { meta.annotations[Self.selectedNodeAnnotation] }
-  var accessModes: [JSONValue] { spec["accessModes"]?.array ?? [] }
-  var request: Quantity { Quantity(json: spec["resources"]?["requests"]?["storage"]) ?? .zero }
+  var accessModes: [String] { spec.accessModes }
+  var request: Quantity { spec.resources.requests["storage"] ?? .zero }
 
   /// The claim asks for more than it has been given.
-  var wantsToGrow: Bool {
-    let capacity = Quantity(json: object.json["status"]?["capacity"]?["storage"])
-    return phase == "Bound" && request > capacity ?? request
-  }
+  var wantsToGrow: Bool { phase == "Bound" && request > status.capacity["storage"] ?? request }
 
   /// Nil leaves the choice to the cluster, whereas an empty name asks for no class.
-  var className: String? { StorageClass.name(in: object) }
+  var className: String? { meta.annotations[StorageClass.betaAnnotation] ?? spec.storageClassName }
 
   func storageClass(in view: ClusterView) -> StorageClass? {
     view[ObjectKey(.storageClass, name: className ?? "")].map(StorageClass.init)
   }
 
   /// The `claimRef` of a volume that is this claim's.
-  var reference: JSONValue {
-    [
-      "kind": "PersistentVolumeClaim", "namespace": .string(key.namespace),
-      "name": .string(key.name), "uid": .string(meta.uid), "apiVersion": "v1",
-      "resourceVersion": .string("\(object.modRevision)"),
-    ]
+  var reference: CoreV1.ObjectReference {
+    CoreV1.ObjectReference {
+      ($0.kind, $0.namespace, $0.name) = ("PersistentVolumeClaim", key.namespace, key.name)
+      ($0.uid, $0.apiVersion, $0.resourceVersion) = (meta.uid, "v1", "\(object.modRevision)")
+    }
   }
 
   // MARK: - Finding a volume
@@ -72,10 +69,7 @@ struct VolumeClaim {
       .sorted { $0.worth < $1.worth }
   }
 
-  private var selector: LabelSelector {
-    guard spec["selector"]?.object != nil else { return .everything }
-    return (try? LabelSelector(json: spec["selector"])) ?? .nothing
-  }
+  private var selector: LabelSelector { spec.selector.map { LabelSelector($0) } ?? .everything }
 
   // MARK: - Ephemeral volumes
 

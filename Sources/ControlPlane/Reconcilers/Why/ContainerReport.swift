@@ -2,80 +2,83 @@ import Base
 import JSON
 import Objects
 
-/// Puts into words what a node has reported of one container.
+/// Describes what a node has reported of one container.
 struct ContainerReport {
   private let pod: StoredObject
-  private let status: JSONValue
-  private let spec: JSONValue?
-  private let name: String
+  private let status: CoreV1.ContainerStatus
+  private let spec: CoreV1.Container?
   let isInit: Bool
 
   /// Init containers come first.
   static func all(of pod: StoredObject) -> [ContainerReport] {
-    let json = pod.json
-    let lists = [("initContainerStatuses", "initContainers"), ("containerStatuses", "containers")]
-    return lists.flatMap { statuses, specs in
-      (json["status"]?[statuses]?.array ?? []).map { status in
+    func reports(_ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool)
+      -> [ContainerReport]
+    {
+      statuses.map { status in
         ContainerReport(
-          pod: pod, status: status,
-          spec: json["spec"]?[specs]?.array?.first { $0["name"] == status["name"] },
-          name: status["name"]?.string ?? "", isInit: specs != "containers")
+          pod: pod, status: status, spec: specs.first { $0.name == status.name }, isInit: isInit)
       }
     }
+    let (spec, status) = (CoreV1.Pod(pod).spec, CoreV1.Pod(pod).status)
+    return reports(status.initContainerStatuses, spec.initContainers, isInit: true)
+      + reports(status.containerStatuses, spec.containers, isInit: false)
   }
 
-  var title: String { "\(isInit ? "init " : "")container \(name)" }
-  var isReady: Bool { status["ready"] == true }
-  var isRunning: Bool { status["state"]?["running"] != nil }
-  var hasSucceeded: Bool { status["state"]?["terminated"]?["exitCode"]?.int64 == 0 && !isLooping }
-  var waitingMessage: String? { status["state"]?["waiting"]?["message"]?.string.map(clause) }
+  var title: String { "\(isInit ? "init " : "")container \(status.name)" }
+  var isReady: Bool { status.ready }
+  var isRunning: Bool { status.state.running != nil }
+  var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isLooping }
 
-  /// The probe that must succeed next, where the container's spec puts its first question off.
+  var waitingMessage: String? {
+    status.state.waiting.flatMap { $0.message.isEmpty ? nil : clause(of: $0.message) }
+  }
+
+  /// The probe that must succeed next, if it has an initial delay.
   var delayedProbe: (name: String, seconds: Int64)? {
-    let name = status["started"] != true && spec?["startupProbe"] != nil ? "startup" : "readiness"
-    let seconds = spec?["\(name)Probe"]?["initialDelaySeconds"]?.int64 ?? 0
-    return seconds > 0 ? (name, seconds) : nil
+    let startup = status.started == true ? nil : spec?.startupProbe
+    let seconds = (startup ?? spec?.readinessProbe)?.initialDelaySeconds ?? 0
+    return seconds > 0 ? (startup == nil ? "readiness" : "startup", seconds) : nil
   }
 
-  private var restarts: Int64 { status["restartCount"]?.int64 ?? 0 }
-  private var exit: JSONValue? {
-    status["state"]?["terminated"] ?? status["lastState"]?["terminated"]
+  private var restarts: Int64 { status.restartCount }
+  private var exit: CoreV1.ContainerStateTerminated? {
+    status.state.terminated ?? status.lastState.terminated
   }
 
-  /// A container that keeps ending is seen in any state, and only now and then in its back-off.
+  /// A container that keeps exiting is seen in any state, and only sometimes in its back-off.
   private var isLooping: Bool {
-    status["state"]?["waiting"]?["reason"] == "CrashLoopBackOff"
+    status.state.waiting?.reason == "CrashLoopBackOff"
       || (restarts > 1 && !isReady && exit != nil && pod.pod?.hasEnded == false
-        && !(isInit && status["state"]?["terminated"]?["exitCode"]?.int64 == 0))
+        && !(isInit && status.state.terminated?.exitCode == 0))
   }
 
   /// Describes the container's last termination; nil if it has never terminated.
   var ending: String? {
     guard let exit else { return nil }
-    switch exit["reason"]?.string {
+    switch exit.reason {
     case "OOMKilled":
-      let limit = spec?["resources"]?["limits"]?["memory"]?.string
+      let limit = spec?.resources.limits["memory"]
       return "was OOMKilled " + (limit.map { "at its memory limit of \($0)" } ?? "(out of memory)")
-    case "StartError": return "could not be started (\(clause(of: exit["message"]?.string ?? "")))"
-    default: return "exited with code \(exit["exitCode"]?.int64 ?? 0)"
+    case "StartError": return "could not be started (\(clause(of: exit.message)))"
+    default: return "exited with code \(exit.exitCode)"
     }
   }
 
   var remedy: String {
-    switch exit?["reason"]?.string {
+    switch exit?.reason {
     case "OOMKilled": "give it more memory"
-    case "StartError" where exit?["message"]?.string?.contains(bytes: "cgroup") == true:
+    case "StartError" where exit?.message.contains(bytes: "cgroup") == true:
       "check that the pod's container runtime supports the node's cgroups"
     case "StartError": "correct its command"
-    case _ where exit?["exitCode"]?.int64 == 0: "use a Job for a task that runs to completion"
-    default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
+    case _ where exit?.exitCode == 0: "use a Job for a task that runs to completion"
+    default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(status.name)'"
     }
   }
 
   /// Explains a container failure that will not resolve automatically; nil if there is none.
   var trouble: Explanation? {
-    let image = spec?["image"]?.string ?? ""
-    switch status["state"]?["waiting"]?["reason"]?.string {
+    let image = spec?.image ?? ""
+    switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
       return Explanation(
         "the image \(image) cannot be pulled", pullFailure,

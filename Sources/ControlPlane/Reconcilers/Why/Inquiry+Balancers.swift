@@ -19,19 +19,19 @@ extension Inquiry {
 
   /// Returns what the Service's condition complains of, if anything.
   func statedTrouble(of service: BalancedService) -> Explanation? {
-    guard let state = service.conditions[BalancedService.condition], state["status"] != "True"
+    guard let state = service.conditions[BalancedService.condition], state.status != "True"
     else { return nil }
     return absence(of: "load-balancer")
       ?? Explanation(
-        state["message"]?.string ?? "its load balancer is not ready",
-        remedy: Self.balancerRemedies[state["reason"]?.string ?? ""])
+        state.message.isEmpty ? "its load balancer is not ready" : state.message,
+        remedy: Self.balancerRemedies[state.reason])
   }
 
   /// Returns nil for a Service whose balancer is as it should be.
   func trouble(ofBalancer service: BalancedService) -> Explanation? {
     if let stated = statedTrouble(of: service) { return stated }
     guard service.ingress.isEmpty else { return nil }
-    if let name = service.spec["loadBalancerClass"]?.string, BalancerClass(rawValue: name) == nil {
+    if let name = service.spec.loadBalancerClass, BalancerClass(rawValue: name) == nil {
       return Explanation(
         "no controller for loadBalancerClass \(name) has assigned an address",
         remedy: "start that controller, or recreate the Service with the class "

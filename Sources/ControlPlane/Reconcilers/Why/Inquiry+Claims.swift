@@ -34,7 +34,7 @@ extension Inquiry {
       guard let volume = PersistentVolume(view[claim.volumeKey]) else {
         return Explanation("it requests \(title), which does not exist")
       }
-      let classes = [claim.className, StorageClass.name(in: volume.object)].map { $0 ?? "" }
+      let classes = [claim.className, volume.className].map { $0 ?? "" }
       if volume.isFree, classes[0] != classes[1] {
         return Explanation(
           "its StorageClass is \"\(classes[0])\", but \(title) has \"\(classes[1])\"",
@@ -75,7 +75,7 @@ extension Inquiry {
 
   private func lackOfVolume(for claim: VolumeClaim, _ storage: StorageClass?) -> Explanation {
     if let name = claim.className, !name.isEmpty, storage == nil,
-      !PersistentVolume.free(in: view).contains(where: { StorageClass.name(in: $0.object) == name })
+      !PersistentVolume.free(in: view).contains(where: { $0.className == name })
     {
       let names = view.objects(.storageClass).map(\.meta.name).sorted()
       return Explanation(

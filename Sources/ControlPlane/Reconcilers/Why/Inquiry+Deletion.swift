@@ -40,7 +40,7 @@ extension Inquiry {
     if let use = finalizers.lazy.compactMap({ use(of: object, by: $0, passed: passed) }).first {
       return use
     }
-    let foreign = (object.json["spec"]?["finalizers"]?.array ?? []).compactMap(\.string)
+    let foreign = CoreV1.Namespace(object).spec.finalizers
     if kind == .namespace, let name = foreign.first(where: { $0 != "kubernetes" }) {
       return Explanation(
         "no controller has removed \(name) from spec.finalizers",
@@ -105,10 +105,9 @@ extension Inquiry {
     let patch = #"[{"op":"remove","path":"/metadata/finalizers/\#(place)"}]"#
     let command = "kubectl patch\(object.namespaceFlag) \(object.title) --type=json -p '\(patch)'"
     let held = "the finalizer \(finalizer) is still set"
-    let entries = object.json["metadata"]?["managedFields"]?.array ?? []
-    let writer = entries.first {
-      $0["fieldsV1"]?["f:metadata"]?["f:finalizers"]?["v:\"\(finalizer)\""] != nil
-    }?["manager"]?.string
+    let writer = Common.Object(object).metadata.managedFields.first {
+      $0.fieldsV1?["f:metadata"]?["f:finalizers"]?["v:\"\(finalizer)\""] != nil
+    }?.manager
     let skipping = "skip the cleanup with: \(command)"
     guard let writer, !writer.hasPrefix("kubectl"), writer != "keelson" else {
       let domain = finalizer.prefix { $0 != "/" }

@@ -33,22 +33,20 @@ extension Inquiry {
 
   /// Repeats the scheduler's own words, for a user who may not read what it decides by.
   private func reportedWait(of pod: StoredObject) -> Explanation {
-    let message = Conditions(pod.json["status"])["PodScheduled"]?["message"]?.string
-    return message.map { Explanation(clause(of: $0)) }
+    let message = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.message ?? ""
+    return (message.isEmpty ? nil : Explanation(clause(of: message)))
       ?? absence(of: scheduling.election, waitingSince: pod.meta.creationTime)
       ?? Explanation("it has not been scheduled yet")
   }
 
   private func obstacleOnAllNodes(to pod: StoredObject) -> Explanation? {
-    let isAnswered = Conditions(pod.json["status"])["PodScheduled"] != nil
+    let isAnswered = CoreV1.Pod(pod).status.conditions["PodScheduled"] != nil
     guard scheduling.profiles[pod.schedulerName] != nil || isAnswered else {
       return Explanation(
         "it requests the scheduler \(pod.schedulerName), which has not processed it",
         remedy: "start a scheduler with that profile, or recreate the pod without schedulerName")
     }
-    let gates = (pod.json["spec"]?["schedulingGates"]?.array ?? []).compactMap {
-      $0["name"]?.string
-    }
+    let gates = CoreV1.Pod(pod).spec.schedulingGates.map(\.name)
     if !gates.isEmpty {
       return Explanation(
         "it has the scheduling gate \(listed(gates))",

@@ -29,8 +29,8 @@ extension Inquiry {
   }
 
   private func failure(of pod: StoredObject) -> Explanation {
-    let status = pod.json["status"]
-    if let text = status?["message"]?.string ?? status?["reason"]?.string {
+    let status = CoreV1.Pod(pod).status
+    if let text = [status.message, status.reason].first(where: { !$0.isEmpty }) {
       return Explanation(clause(of: text))
     }
     for container in ContainerReport.all(of: pod) {
@@ -49,9 +49,10 @@ extension Inquiry {
     }
     if let trouble = containers.lazy.compactMap(\.trouble).first { return trouble }
     guard let behind = containers.first(where: { !$0.isReady && !$0.hasSucceeded }) else {
-      let conditions = Conditions(pod.json["status"])
-      let gates = (pod.json["spec"]?["readinessGates"]?.array ?? [])
-        .compactMap { $0["conditionType"]?.string }.filter { !conditions.holds($0) }
+      let conditions = CoreV1.Pod(pod).status.conditions
+      let gates = CoreV1.Pod(pod).spec.readinessGates.map(\.conditionType).filter {
+        !conditions.isTrue($0)
+      }
       guard gates.isEmpty else {
         return Explanation("its readiness gate \(listed(gates)) is not True")
       }

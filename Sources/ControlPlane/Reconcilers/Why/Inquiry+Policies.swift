@@ -15,7 +15,8 @@ extension Inquiry {
     if let warning = record.json["warning"]?.string {
       return Explanation(warning, remedy: "see 'keelson help network-policies'")
     }
-    let policy = NetworkPolicy(namespace: namespace, name: name, spec: object.json["spec"] ?? [:])
+    let policy = NetworkPolicy(
+      namespace: namespace, name: name, spec: NetworkingV1.NetworkPolicy(object).spec.value)
     let pods = view.objects(.pod, in: namespace).compactMap { PolicyPod($0.json) }
     let count = pods.count(where: policy.selects)
     guard count > 0 else {

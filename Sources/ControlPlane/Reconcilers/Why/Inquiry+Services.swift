@@ -6,14 +6,11 @@ import ReconcilerKit
 /// Explains Services.
 extension Inquiry {
   func explain(service: StoredObject) -> Explanation {
-    let spec = service.json["spec"]
-    if spec?["type"] == "ExternalName" {
-      return Explanation(
-        "\(service.title) is a DNS alias for \(spec?["externalName"]?.string ?? "")")
+    let spec = CoreV1.Service(service).spec
+    if spec.type == "ExternalName" {
+      return Explanation("\(service.title) is a DNS alias for \(spec.externalName)")
     }
-    let selector = (spec?["selector"]?.object?.members ?? []).map {
-      ($0.name, $0.value.string ?? "")
-    }
+    let selector = spec.selector.entries.map { ($0.name, $0.value) }
     let balanced = BalancedService(service)
     if let balanced, balanced.ingress.isEmpty, let cause = trouble(ofBalancer: balanced) {
       return cause.causing("\(service.title) has no external address")
@@ -39,12 +36,13 @@ extension Inquiry {
     }
     let selected = pods(by: selector, near: service)
     guard let first = selected.first else { return mismatch(of: selector, near: service) }
-    let takesAll = service.json["spec"]?["publishNotReadyAddresses"] == true
+    let takesAll = CoreV1.Service(service).spec.publishNotReadyAddresses
     guard takesAll || selected.contains(where: isServing) else { return explain(pod: first) }
-    let names = Set(selected.flatMap(Self.ports).compactMap { $0["name"]?.string })
+    let names = Set(selected.flatMap(Self.ports).map(\.name))
     let targets = Self.targets(of: service)
-    if let name = targets.first?.string,
-      targets.allSatisfy({ $0.string.map(names.contains) == false })
+    if case .string(let name) = targets.first,
+      targets.allSatisfy({ if case .string(let name) = $0 { !names.contains(name) } else { false } }
+      )
     {
       return Explanation(
         "none of its pods has a port named \(name)", remedy: "correct its targetPort")
@@ -75,12 +73,12 @@ extension Inquiry {
   /// A pod need not declare its ports, so this is only a hint.
   private func undeclaredPort(of service: StoredObject, _ pods: [StoredObject]) -> String? {
     let ports = pods.flatMap(Self.ports)
-    let declared = Set(ports.compactMap { $0["containerPort"]?.int64 }).sorted()
+    let declared = Set(ports.map(\.containerPort)).sorted()
     let odd = Self.targets(of: service).first { target in
-      !ports.contains { $0["containerPort"] == target || $0["name"] == target }
+      !ports.contains { target == .int(Int32($0.containerPort)) || target == .string($0.name) }
     }
     guard let odd, !declared.isEmpty else { return nil }
-    return "its targetPort is \(odd.string ?? odd.text()), but its pods declare "
+    return "its targetPort is \(odd), but its pods declare "
       + listed(declared.map(String.init))
   }
 
@@ -93,22 +91,20 @@ extension Inquiry {
   func readyEndpoints(of service: StoredObject) -> Int {
     let slices = view.objects(.endpointSlice, in: service.meta.namespace).filter {
       $0.meta.labels["kubernetes.io/service-name"] == service.meta.name
-    }
+    }.map { DiscoveryV1.EndpointSlice($0) }
     // A pod is an endpoint once for each family.
-    let counts = Dictionary(grouping: slices) { $0.json["addressType"] }.values.map { slices in
-      let endpoints = slices.flatMap { $0.json["endpoints"]?.array ?? [] }
-      let ready = endpoints.filter { $0["conditions"]?["ready"] != false }
-      return Set(ready.map { $0["addresses"] }).count
+    let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
+      Set(slices.flatMap(\.endpoints).filter { $0.conditions.ready != false }.map(\.addresses))
+        .count
     }
     return counts.max() ?? 0
   }
 
-  private static func ports(of pod: StoredObject) -> [JSONValue] {
-    ["containers", "initContainers"].flatMap { pod.json["spec"]?[$0]?.array ?? [] }
-      .flatMap { $0["ports"]?.array ?? [] }
+  private static func ports(of pod: StoredObject) -> [CoreV1.ContainerPort] {
+    CoreV1.Pod(pod).spec.allContainers.flatMap(\.ports)
   }
 
-  private static func targets(of service: StoredObject) -> [JSONValue] {
-    (service.json["spec"]?["ports"]?.array ?? []).compactMap { $0["targetPort"] ?? $0["port"] }
+  private static func targets(of service: StoredObject) -> [IntOrString] {
+    CoreV1.Service(service).spec.ports.map { $0.targetPort ?? .int(Int32($0.port)) }
   }
 }

@@ -7,27 +7,28 @@ import Registry
 /// Explains the workloads that keep a number of pods running.
 extension Inquiry {
   func explain(workload: StoredObject) -> Explanation {
-    let (spec, status) = (workload.json["spec"], workload.json["status"])
+    let (spec, status) = (Common.Workload(workload).spec, Common.Workload(workload).status)
     let kind = workload.objectKey?.kind
-    let replicas = kind == .daemonSet ? status?["desiredNumberScheduled"] : spec?["replicas"]
-    let wanted = max(0, replicas?.int64 ?? 0)
+    let replicas =
+      kind == .daemonSet ? AppsV1.DaemonSet(workload).status.desiredNumberScheduled : spec.replicas
+    let wanted = max(0, replicas ?? 0)
     let pods = view.pods(of: workload).sorted { $0.createRevision > $1.createRevision }
     let active = pods.filter(\.isActivePod)
-    let minReady = spec?["minReadySeconds"]?.int64 ?? 0
+    let minReady = spec.minReadySeconds
     let unavailable = active.filter {
       !isServing($0) || $0.pod?.untilAvailable(minReadySeconds: minReady, now: now) != .zero
     }
     let available = active.count - unavailable.count
-    let progress = Conditions(status)["Progressing"]
-    if progress?["reason"]?.string == Rollout.steeredReason, unavailable.isEmpty,
-      !Conditions(status).holds("ReplicaFailure"), let message = progress?["message"]?.string
+    let progress = status.conditions["Progressing"]
+    if progress?.reason == Rollout.steeredReason, unavailable.isEmpty,
+      !status.conditions.isTrue("ReplicaFailure"), let message = progress?.message
     {
       return Explanation("\(workload.title) is following its rollout strategy (\(message))")
     }
-    let updated = kind == .deployment ? status?["updatedReplicas"]?.int64 ?? 0 : wanted
+    let updated = kind == .deployment ? AppsV1.Deployment(workload).status.updatedReplicas : wanted
     var state = "has \(available) of \(counted(wanted, "pod")) available"
     if available >= wanted {
-      if status?["observedGeneration"]?.int64 ?? 0 < workload.meta.generation {
+      if status.observedGeneration < workload.meta.generation {
         state = "has a spec change that is not applied yet"
       } else if updated < wanted || !unavailable.isEmpty {
         state = "has not finished its rollout"
@@ -50,18 +51,18 @@ extension Inquiry {
 
   /// Explains why a workload is not creating more pods.
   func standstill(of workload: StoredObject, pods: [StoredObject], missing: Int64) -> Explanation {
-    let json = workload.json
-    let isUntouched = json["status"]?["observedGeneration"] == nil && pods.isEmpty
+    let status = Common.Workload(workload).status
+    let isUntouched = status.observedGeneration == 0 && pods.isEmpty
     let reconciler = workload.objectKey?.kind.name.lowercased() ?? ""
     let since = isUntouched ? workload.meta.creationTime : nil
     if let absence = absence(of: reconciler, waitingSince: since) { return absence }
-    if json["spec"]?["paused"] == true {
+    if AppsV1.Deployment(workload).spec.paused {
       let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
       return Explanation("it is paused", remedy: "run '\(command)'")
     }
     if !isPartial, let refusal = refusal(ofPodOf: workload, missing: missing) { return refusal }
     // Only a real attempt tells what a webhook says.
-    if let failure = Conditions(json["status"])["ReplicaFailure"]?["message"]?.string {
+    if let failure = status.conditions["ReplicaFailure"]?.message {
       return Explanation("its new pods are rejected", clause(of: failure))
     }
     if let leaving = pods.first(where: \.meta.isBeingDeleted) {
@@ -70,8 +71,8 @@ extension Inquiry {
     if let failed = pods.first(where: { $0.pod?.phase == .failed }) {
       return explain(pod: failed).causing("it is backing off after a pod failure")
     }
-    if let progress = Conditions(json["status"])["Progressing"], progress["status"] == "False" {
-      return Explanation(clause(of: progress["message"]?.string ?? ""))
+    if let progress = status.conditions["Progressing"], progress.status == "False" {
+      return Explanation(clause(of: progress.message))
     }
     return Explanation(
       warning(about: workload) ?? "its controller has not finished reconciling it yet")
@@ -79,8 +80,8 @@ extension Inquiry {
 
   /// Asks admission about one more pod of the template; nil if it would be taken.
   private func refusal(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
-    let template = PodTemplate(workload.json["spec"]?["template"] ?? .null)
-    let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload)
+    let template = Common.Workload(workload).spec.template
+    let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload).json
     var registry = ObjectRegistry(writer: "why")
     registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty
     var context = PlanContext(now: now, random: PRNG(seed: 0))

@@ -114,7 +114,7 @@ public struct Inquiry {
           + "remove \(name)' (in a single-host cluster, 'kubectl delete node \(name)')")
     }
     guard node.node?.isReady == false else { return nil }
-    let message = NodeSession.readyCondition(of: node)?["message"]?.string ?? ""
+    let message = NodeSession.readyCondition(of: node)?.message ?? ""
     return message.isEmpty
       ? Explanation("node/\(name) is not ready")
       : Explanation("node/\(name) is not ready", clause(of: message))
@@ -122,12 +122,10 @@ public struct Inquiry {
 
   /// Explains the pressure conditions of a node; nil if it has none.
   private func pressure(on node: StoredObject) -> Explanation? {
-    let conditions = node.json["status"]?["conditions"]?.array ?? []
+    let conditions = CoreV1.Node(node).status.conditions
     let active = [
       ("DiskPressure", "disk space"), ("MemoryPressure", "memory"), ("PIDPressure", "process IDs"),
-    ].filter { type, _ in
-      conditions.contains { $0["type"]?.string == type && $0["status"] == "True" }
-    }
+    ].filter { conditions.isTrue($0.0) }
     guard !active.isEmpty else { return nil }
     return Explanation(
       "\(node.title) evicts pods and rejects new ones", "it has \(listed(active.map(\.0)))",
@@ -136,12 +134,14 @@ public struct Inquiry {
 
   /// Returns the message of the newest warning about an object, of one of these reasons if any.
   func warning(about object: StoredObject, reasons: [String] = []) -> String? {
-    let events = view.objects(.event, in: object.meta.namespace).filter { event in
-      let json = event.json
-      return json["involvedObject"]?["uid"]?.string == object.meta.uid && json["type"] == "Warning"
-        && (reasons.isEmpty || reasons.contains(json["reason"]?.string ?? ""))
+    let events = view.objects(.event, in: object.meta.namespace).filter { stored in
+      let event = CoreV1.Event(stored)
+      return event.involvedObject.uid == object.meta.uid && event.type == "Warning"
+        && (reasons.isEmpty || reasons.contains(event.reason))
     }
-    return events.max { $0.modRevision < $1.modRevision }?.json["message"]?.string.map(clause)
+    return events.max { $0.modRevision < $1.modRevision }.map {
+      clause(of: CoreV1.Event($0).message)
+    }
   }
 
   // MARK: - Time

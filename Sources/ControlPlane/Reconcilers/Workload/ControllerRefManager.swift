@@ -73,23 +73,25 @@ extension OwnerReference {
   }
 }
 
+extension StoredObject {
+  /// The `ownerReferences` of a new object that this one controls.
+  var asController: [MetaV1.OwnerReference] {
+    objectKey.map { [OwnerReference.controller(self, $0).view] } ?? []
+  }
+}
+
 extension JSONObject {
-  /// The object without an owner.
+  /// Returns the object without an owner.
   func without(owner uid: String) -> JSONObject {
-    var object = self
-    object.edit("metadata") { meta in
-      let rest = (meta["ownerReferences"]?.array ?? []).filter { $0["uid"]?.string != uid }
-      meta["ownerReferences"] = rest.isEmpty ? nil : .array(rest)
-    }
-    return object
+    var object = Common.Object(self)
+    object.metadata.ownerReferences.removeAll { $0.uid == uid }
+    return object.json
   }
 
-  /// The object with an owner, once.
+  /// Returns the object with exactly one reference to an owner.
   func adding(owner: OwnerReference) -> JSONObject {
-    var object = without(owner: owner.uid)
-    object.edit("metadata") { meta in
-      meta["ownerReferences"] = .array((meta["ownerReferences"]?.array ?? []) + [owner.json])
-    }
-    return object
+    var object = Common.Object(without(owner: owner.uid))
+    object.metadata.ownerReferences.append(owner.view)
+    return object.json
   }
 }

@@ -15,7 +15,7 @@ struct PodControl {
 
   /// The most objects that one plan creates from the owner's templates, which can be large.
   var creationsMax: Int {
-    min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: owner.json["spec"] ?? .null).bytes)
+    min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: Common.Workload(owner).spec.value).bytes)
   }
 
   init(of owner: StoredObject) { self.owner = owner }
@@ -28,9 +28,9 @@ struct PodControl {
   }
 
   /// `message` replaces the event's usual text.
-  func create(_ pod: JSONObject, message: String? = nil) -> Step {
-    let name = pod["metadata"]?["name"]?.string ?? ""
-    return step(.create(.pod, pod), "SuccessfulCreate", message ?? "Created pod: \(name)")
+  func create(_ pod: CoreV1.Pod, message: String? = nil) -> Step {
+    step(
+      .create(.pod, pod.json), "SuccessfulCreate", message ?? "Created pod: \(pod.metadata.name)")
   }
 
   /// `message` replaces the event's usual text.
@@ -47,7 +47,7 @@ struct PodControl {
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision
       else { return true }
-      return selector.matches(PodTemplate(.object(object)).labels)
+      return selector.matches(Common.Object(object).metadata.labels.dictionary)
     }
     guard kept.count < steps.count else { return steps }
     let message =

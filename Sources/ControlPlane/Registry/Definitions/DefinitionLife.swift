@@ -53,15 +53,12 @@ public enum DefinitionLife {
     let group = view.types.definitions(in: definition.group).map(\.definition)
     let outcome = NameClaims(against: definition, in: group).outcome(for: definition)
     let before = definition.object.json
-    var json = before
-    json.edit("status") { status in
-      var conditions = Conditions(.object(status))
-      for statement in approval(of: definition) + statements(outcome, of: definition) {
-        conditions.state(statement, at: now)
-      }
-      status["conditions"] = .array(conditions.list)
-      status["acceptedNames"] = outcome.accepted.json
+    var updated = Common.Object(before)
+    for condition in approval(of: definition) + statements(outcome, of: definition) {
+      updated.status.conditions.set(condition, at: now)
     }
+    updated.status.json["acceptedNames"] = outcome.accepted.json
+    let json = updated.json
     guard json["status"] != before["status"] else { return .nothing }
     // Whoever grants a rival the same name meanwhile has changed that rival.
     let rivals = group.filter { $0 !== definition && $0.wanted.overlaps(definition.wanted) }
@@ -74,8 +71,8 @@ public enum DefinitionLife {
 
   private static func statements(
     _ outcome: NameClaims.Outcome, of definition: CustomDefinition
-  ) -> [Conditions.Statement] {
-    let established = Conditions.Statement(
+  ) -> [Condition] {
+    let established = Condition(
       "Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
     guard let conflict = outcome.conflict else {
       return [.init("NamesAccepted", "True", "NoConflicts", "no conflicts found"), established]
@@ -88,7 +85,7 @@ public enum DefinitionLife {
   }
 
   /// Only Kubernetes' own groups need an approval.
-  private static func approval(of definition: CustomDefinition) -> [Conditions.Statement] {
+  private static func approval(of definition: CustomDefinition) -> [Condition] {
     guard [".k8s.io", ".kubernetes.io"].contains(where: ".\(definition.group)".hasSuffix),
       let text = definition.object.meta.annotations["api-approved.kubernetes.io"]
     else { return [] }
@@ -151,10 +148,8 @@ public enum DefinitionLife {
     _ status: String, _ reason: String, _ message: String, in definition: inout JSONObject,
     at now: WallTime
   ) {
-    definition.edit("status") { own in
-      var conditions = Conditions(.object(own))
-      conditions.state(.init("Terminating", status, reason, message), at: now)
-      own["conditions"] = .array(conditions.list)
-    }
+    var updated = Common.Object(definition)
+    updated.status.conditions.set(.init("Terminating", status, reason, message), at: now)
+    definition = updated.json
   }
 }

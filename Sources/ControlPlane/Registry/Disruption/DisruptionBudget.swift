@@ -1,23 +1,23 @@
 public import Base
-public import JSON
+import JSON
 public import Objects
 public import ReconcilerKit
 
 /// A PodDisruptionBudget with the status that its reconciler fills and evictions spend.
 public struct DisruptionBudget: Sendable {
   public let stored: StoredObject
-  public let spec: JSONValue
-  /// Begins as the stored one; `update` writes it.
-  public var status: JSONObject
+  public let spec: PolicyV1.PodDisruptionBudgetSpec
+  /// Initially the stored status. `update` writes it.
+  public var status: PolicyV1.PodDisruptionBudgetStatus
   private let selector: LabelSelector
 
-  private static let conditionType: JSONValue = "DisruptionAllowed"
+  private static let conditionType = "DisruptionAllowed"
 
   public init(_ stored: StoredObject) {
     self.stored = stored
-    spec = stored.json["spec"] ?? [:]
-    status = stored.json["status"]?.object ?? JSONObject()
-    selector = (try? LabelSelector(json: spec["selector"])) ?? .nothing
+    let budget = PolicyV1.PodDisruptionBudget(stored)
+    (spec, status) = (budget.spec, budget.status)
+    selector = LabelSelector(spec.selector)
   }
 
   /// Finds the budgets that select any of these pods, which are of one namespace.
@@ -38,15 +38,13 @@ public struct DisruptionBudget: Sendable {
   }
 
   public var update: Intent {
-    var object = stored.json
-    object["status"] = .object(status)
-    return .updateStatus(from: stored, to: object)
+    var updated = PolicyV1.PodDisruptionBudget(stored)
+    updated.status = status
+    return .updateStatus(from: stored, to: updated.json)
   }
 
   /// The condition `DisruptionAllowed`.
-  public var condition: JSONValue? {
-    status["conditions"]?.array?.first { $0["type"] == Self.conditionType }
-  }
+  public var condition: Condition? { status.conditions[Self.conditionType] }
 
   /// Sets how many pods may be evicted, and the condition that goes with it.
   public mutating func allow(_ count: Int64, at now: WallTime) {
@@ -59,22 +57,9 @@ public struct DisruptionBudget: Sendable {
   }
 
   private mutating func set(_ count: Int64, reason: String, message: String, at now: WallTime) {
-    var new = JSONObject()
-    new["type"] = Self.conditionType
-    new["status"] = count > 0 ? "True" : "False"
-    new["observedGeneration"] = status["observedGeneration"]
-    let since =
-      condition?["status"] == new["status"] ? condition?["lastTransitionTime"]?.string : nil
-    new["lastTransitionTime"] = .string(since ?? now.rfc3339)
-    new["reason"] = .string(reason)
-    new["message"] = .string(message)
-    var conditions = status["conditions"]?.array ?? []
-    if let place = conditions.firstIndex(where: { $0["type"] == Self.conditionType }) {
-      conditions[place] = .object(new)
-    } else {
-      conditions.append(.object(new))
-    }
-    status["disruptionsAllowed"] = .number(count)
-    status["conditions"] = .array(conditions)
+    var condition = Condition(Self.conditionType, count > 0 ? "True" : "False", reason, message)
+    condition.observedGeneration = status.observedGeneration
+    status.disruptionsAllowed = count
+    status.conditions.set(condition, at: now)
   }
 }

@@ -35,16 +35,20 @@ public enum VoluntaryEviction {
     let deletion = Intent.delete(pod, options)
     guard var budget = try budgetToSpend(on: pod, in: view) else { return Step([deletion]) }
     try checkStatus(of: budget)
-    let (allowed, desired) = (budget.count("disruptionsAllowed"), budget.count("desiredHealthy"))
+    let (allowed, desired) = (
+      budget.status.disruptionsAllowed, max(0, budget.status.desiredHealthy)
+    )
     let healthy = budget.pods(in: view).filter(DisruptionBudget.isHealthy)
     let staying = healthy.filter { $0.key != pod.key }
     guard allowed > 0, staying.count >= desired else {
       throw .exhausted(
         budget: budget.stored.meta.name, desired: desired,
-        healthy: min(Int64(healthy.count), budget.count("currentHealthy")))
+        healthy: min(Int64(healthy.count), budget.status.currentHealthy))
     }
     budget.allow(allowed - 1, at: now)
-    budget.status.edit("disruptedPods") { $0[pod.meta.name] = .string(now.rfc3339) }
+    var disrupted = budget.status.disruptedPods ?? JSONObject()
+    disrupted[pod.meta.name] = .string(now.rfc3339)
+    budget.status.disruptedPods = disrupted
     let compared = staying.prefix(min(Int(desired), comparedPodsMax))
     return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
   }
@@ -53,7 +57,8 @@ public enum VoluntaryEviction {
   public static func allowance(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
     guard (try? checkStatus(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
-    return max(0, min(budget.count("disruptionsAllowed"), healthy - budget.count("desiredHealthy")))
+    return max(
+      0, min(budget.status.disruptionsAllowed, healthy - max(0, budget.status.desiredHealthy)))
   }
 
   /// Returns nil where the pod's end disrupts nothing.
@@ -66,25 +71,21 @@ public enum VoluntaryEviction {
     guard let budget = budgets.first else { return nil }
     guard budgets.count == 1 else { throw .severalBudgets }
     if facts.isReady { return budget }
-    let desired = budget.count("desiredHealthy")
-    let isMet = desired > 0 && budget.count("currentHealthy") >= desired
-    return isMet || budget.spec["unhealthyPodEvictionPolicy"] == "AlwaysAllow" ? nil : budget
+    let desired = max(0, budget.status.desiredHealthy)
+    let isMet = desired > 0 && budget.status.currentHealthy >= desired
+    return isMet || budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" ? nil : budget
   }
 
   private static func checkStatus(of budget: DisruptionBudget) throws(Refusal) {
     let name = budget.stored.meta.name
-    if budget.count("observedGeneration") < budget.stored.meta.generation {
+    if budget.status.observedGeneration < budget.stored.meta.generation {
       throw .unprocessed(budget: name)
     }
-    if (budget.status["disruptedPods"]?.object?.count ?? 0) > disruptedPodsMax {
+    if budget.status.disruptedPods?.count ?? 0 > disruptedPodsMax {
       throw .backlog(budget: name)
     }
-    if let condition = budget.condition, condition["reason"] == "SyncFailed" {
-      throw .uncounted(budget: name, reason: condition["message"]?.string ?? "")
+    if let condition = budget.condition, condition.reason == "SyncFailed" {
+      throw .uncounted(budget: name, reason: condition.message)
     }
   }
-}
-
-extension DisruptionBudget {
-  fileprivate func count(_ field: String) -> Int64 { max(0, status[field]?.int64 ?? 0) }
 }

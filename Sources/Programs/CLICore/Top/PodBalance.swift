@@ -21,7 +21,7 @@ public struct PodBalance: Sendable {
     let main = pod["spec"]?["containers"]?.array ?? []
     let initial = pod["spec"]?["initContainers"]?.array ?? []
     let sidecars = initial.filter { $0["restartPolicy"]?.string == "Always" }
-    limits = (main + sidecars).map { ResourceAmounts($0["resources"]?["limits"]) }
+    limits = (main + sidecars).map { ResourceAmounts(CoreV1.Container(value: $0).resources.limits) }
   }
 
   func requested(_ measure: Measure) -> Int64 {

@@ -32,9 +32,8 @@ struct NodeState {
       (self.name, self.facts, meta) = (name, facts, object.meta)
       (zone, host) = (meta.labels[zoneLabel], meta.labels[hostLabel])
       var images: [String: Int64] = [:]
-      for image in object.json["status"]?["images"]?.array ?? [] {
-        let size = max(0, image["sizeBytes"]?.int64 ?? 0)
-        for name in image["names"]?.array ?? [] { images[name.string ?? ""] = size }
+      for image in CoreV1.Node(object).status.images {
+        for name in image.names { images[name] = max(0, image.sizeBytes) }
       }
       self.images = images
     }

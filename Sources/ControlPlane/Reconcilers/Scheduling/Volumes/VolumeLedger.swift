@@ -87,9 +87,9 @@ struct VolumeLedger {
         return Step([reservation], guards: guards)
       }
       chosen[claim.key] = .provisioning(node: node.name)
-      var json = claim.object.json
-      json.annotate(VolumeClaim.selectedNodeAnnotation, node.name)
-      return Step([.update(from: claim.object, to: json)], guards: guards)
+      var updated = CoreV1.PersistentVolumeClaim(claim.object)
+      updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = node.name
+      return Step([.update(from: claim.object, to: updated.json)], guards: guards)
     }
   }
 }

@@ -43,12 +43,20 @@ struct ClaimBinding {
     }
     guard !claim.meta.isBeingDeleted else { return .nothing }
     if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
-    // Where no volume can be made for the claim's pod, one that is offered later will do.
-    let isRefused = claim.selectedNode != nil && !VolumeRequest.isUnderWay(for: claim, in: view)
-    if claim.storageClass(in: view)?.waitsForConsumer != true || isRefused, let best = bestFit {
-      return bind(to: best)
-    }
+    if takesFreeVolumes, let best = bestFit { return bind(to: best) }
     return PendingClaim(claim: claim, view: view).plan
+  }
+
+  /// Returns whether the plan for this unbound claim binds it, now that this volume is free.
+  func isBindable(given volume: PersistentVolume) -> Bool {
+    !claim.wasBound && !claim.meta.isBeingDeleted && takesFreeVolumes
+      && !claim.matches(among: [volume]).isEmpty
+  }
+
+  /// The scheduler chooses for a class that waits for a consumer, unless provisioning was refused.
+  private var takesFreeVolumes: Bool {
+    claim.storageClass(in: view)?.waitsForConsumer != true
+      || claim.selectedNode != nil && !VolumeRequest.isUnderWay(for: claim, in: view)
   }
 
   /// Among equals the claim's name decides, so that claims which come together do not all reach
@@ -87,36 +95,34 @@ struct ClaimBinding {
 
   private func naming(_ volume: PersistentVolume) -> Intent? {
     guard !claim.wasBound else { return nil }
-    var json = claim.object.json
-    json.annotate(VolumeClaim.completedAnnotation, "yes")
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    updated.metadata.annotations[VolumeClaim.completedAnnotation] = "yes"
     if claim.volumeName.isEmpty {
-      json.annotate(PersistentVolume.boundByControllerAnnotation, "yes")
-      json.edit("spec") { $0["volumeName"] = .string(volume.name) }
+      updated.metadata.annotations[PersistentVolume.boundByControllerAnnotation] = "yes"
+      updated.spec.volumeName = volume.name
     }
-    return .update(from: claim.object, to: json)
+    return .update(from: claim.object, to: updated.json)
   }
 
   /// The capacity is copied once. After that it is for whoever makes the volume grow to say.
   private func status(with volume: PersistentVolume) -> Intent? {
-    var json = claim.object.json
-    json.edit("status") { status in
-      status["phase"] = "Bound"
-      status["accessModes"] = volume.spec["accessModes"]
-      if claim.phase != "Bound" { status["capacity"] = volume.spec["capacity"] }
-    }
-    return json == claim.object.json ? nil : .updateStatus(from: claim.object, to: json)
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    updated.status.phase = "Bound"
+    updated.status.accessModes = volume.spec.accessModes
+    if claim.phase != "Bound" { updated.status.capacity = volume.spec.capacity }
+    return updated.status == claim.status
+      ? nil : .updateStatus(from: claim.object, to: updated.json)
   }
 
   private func lose(_ reason: String, _ message: String) -> Plan {
     guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
-    var json = claim.object.json
-    json.edit("status") { status in
-      status = status.without("accessModes", "capacity")
-      status["phase"] = "Lost"
-    }
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    (updated.status.phase, updated.status.accessModes, updated.status.capacity) = (
+      "Lost", [], .empty
+    )
     return Plan([
       Step(
-        [.updateStatus(from: claim.object, to: json)],
+        [.updateStatus(from: claim.object, to: updated.json)],
         guards: claim.volumeName.isEmpty ? [] : [.asSeen(claim.volumeKey, in: view)],
         event: .warning(claim.object, reason, message))
     ])

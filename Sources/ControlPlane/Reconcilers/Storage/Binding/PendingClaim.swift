@@ -14,10 +14,10 @@ struct PendingClaim {
   private static let olderProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
 
   var plan: Plan {
-    var json = claim.object.json
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
     if claim.className == nil, let name = DefaultStorageClass.name(in: view) {
-      json.edit("spec") { $0["storageClassName"] = .string(name) }
-      return Plan([Step([.update(from: claim.object, to: json)])])
+      updated.spec.storageClassName = name
+      return Plan([Step([.update(from: claim.object, to: updated.json)])])
     }
     guard let name = claim.className, !name.isEmpty else {
       return tell(
@@ -33,9 +33,9 @@ struct PendingClaim {
     let provisioner = storage.provisioner
     guard storage.provisions else { return fail("no volume plugin matched name: \(provisioner)") }
     guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
-      json.annotate(Self.olderProvisionerAnnotation, provisioner)
-      json.annotate(Self.provisionerAnnotation, provisioner)
-      return Plan([Step([.update(from: claim.object, to: json)])])
+      updated.metadata.annotations[Self.olderProvisionerAnnotation] = provisioner
+      updated.metadata.annotations[Self.provisionerAnnotation] = provisioner
+      return Plan([Step([.update(from: claim.object, to: updated.json)])])
     }
     guard provisioner == LocalProvisioner.identity else { return awaitOther(provisioner) }
     let request = VolumeRequest(claim: claim, storage: storage)

@@ -1,3 +1,4 @@
+import Base
 public import Objects
 public import ReconcilerKit
 
@@ -26,10 +27,8 @@ public struct VolumeBinder: Reconciler {
     switch key.kind {
     case .persistentVolumeClaim: return [.object(key)] + members(.volumes(naming: key))
     case .persistentVolume:
-      let volume = PersistentVolume(new)
-      let takers =
-        volume?.isFree == true
-        ? members(.unboundClaims) : volume?.claimKey.map { [.object($0)] } ?? []
+      // The plan of a free volume looks for a claim, so it does not wake every unbound one.
+      let takers: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
       return [.object(key)] + members(.claims(naming: key.name)) + takers
     case .storageClass: return members(.unboundClaims)
     // Events expire, and a claim that still waits must still say why.
@@ -45,6 +44,25 @@ public struct VolumeBinder: Reconciler {
       return ClaimBinding(claim: claim, view: view, context: context).plan
     }
     guard let volume = PersistentVolume(view[key]) else { return .nothing }
-    return VolumeRelease(volume: volume, view: view, now: context.now).plan
+    let plan = VolumeRelease(volume: volume, view: view, now: context.now).plan
+    return plan == .nothing && volume.isFree ? offer(volume, in: view, context: context) : plan
+  }
+
+  /// Binds one claim that the free volume satisfies. The claim may take a volume that fits better,
+  /// so this one is planned again.
+  private func offer(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> Plan
+  {
+    func binding(_ object: StoredObject) -> ClaimBinding? {
+      VolumeClaim(object).map { ClaimBinding(claim: $0, view: view, context: context) }
+    }
+    // Volumes that are created together choose among several claims, to avoid conflicts.
+    let takers = view.first(16, of: .unboundClaims) {
+      binding($0)?.isBindable(given: volume) == true
+    }
+    guard !takers.isEmpty,
+      var plan = binding(takers[Int(CRC32C.checksum(volume.object.keyBytes)) % takers.count])?.plan
+    else { return .nothing }
+    if !plan.steps.isEmpty { plan.lookAgain = .zero }
+    return plan
   }
 }

@@ -45,14 +45,14 @@ struct VolumeRelease {
   /// A user's reservation stays, for the next claim of that name.
   private func unreserve() -> Plan {
     let mark = PersistentVolume.boundByControllerAnnotation
-    var json = volume.object.json
+    var updated = CoreV1.PersistentVolume(volume.object)
     if volume.meta.annotations[mark] == nil {
-      json.edit("spec") { $0.edit("claimRef") { $0["uid"] = nil } }
+      updated.spec.claimRef?.uid = ""
     } else {
-      json.edit("spec") { $0["claimRef"] = nil }
-      json.annotate(mark, nil)
+      updated.spec.claimRef = nil
+      updated.metadata.annotations[mark] = nil
     }
-    return write(.update(from: volume.object, to: json))
+    return write(.update(from: volume.object, to: updated.json))
   }
 
   private func write(_ intent: Intent?, event: EventNote? = nil) -> Plan {

@@ -20,14 +20,14 @@ public struct LocalClassReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard view[Self.key] == nil else { return .nothing }
-    var json = JSONObject()
-    json["metadata"] = ["name": .string(Self.key.name)]
+    var storage = StorageV1.StorageClass.empty
+    storage.metadata.name = Self.key.name
     if DefaultStorageClass.name(in: view) == nil {
-      json.annotate(DefaultStorageClass.annotation, "true")
+      storage.metadata.annotations[DefaultStorageClass.annotation] = "true"
     }
-    json["provisioner"] = .string(LocalProvisioner.identity)
-    json["volumeBindingMode"] = "WaitForFirstConsumer"
-    json["allowVolumeExpansion"] = true
-    return Plan([Step([.create(.storageClass, json)])])
+    storage.provisioner = LocalProvisioner.identity
+    storage.volumeBindingMode = "WaitForFirstConsumer"
+    storage.allowVolumeExpansion = true
+    return Plan([Step([.create(.storageClass, storage.json)])])
   }
 }

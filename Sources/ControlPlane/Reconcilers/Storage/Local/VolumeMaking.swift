@@ -71,9 +71,9 @@ struct VolumeMaking {
   /// Without the annotation the scheduler chooses again. If it insists on a silent node, the claim
   /// waits behind the order to delete, so the two do not go round in circles.
   private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
-    var json = request.claim.object.json
-    json.annotate(VolumeClaim.selectedNodeAnnotation, nil)
-    var intents: [Intent] = [.update(from: request.claim.object, to: json)]
+    var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
+    updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
+    var intents: [Intent] = [.update(from: request.claim.object, to: updated.json)]
     if case .make = errand.order { intents.append(errand.give(.deleteIfEmpty)) }
     return Plan([
       Step(

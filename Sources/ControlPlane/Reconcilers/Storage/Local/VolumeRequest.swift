@@ -2,12 +2,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// A claim's wish for a new local volume.
+/// A claim's request for a new local volume.
 struct VolumeRequest {
   let claim: VolumeClaim
   let storage: StorageClass
 
-  /// Says on a PersistentVolume why it is a plain folder.
+  /// The annotation of a PersistentVolume that says why it is a plain directory.
   static let unlimitedAnnotation = "keelson.dev/size-not-enforced"
   /// A smaller file system would be mostly its journal.
   private static let capacityMin = Quantity(16 << 20, format: .binarySI)
@@ -25,13 +25,14 @@ struct VolumeRequest {
       return
         "a local volume is accessible from one node only; use ReadWriteOnce or ReadWriteOncePod"
     }
-    if claim.spec["volumeMode"] == "Block" { return "volumeMode: Block is not supported" }
-    let ofClaim = ["selector", "dataSourceRef", "volumeAttributesClassName"].first {
-      ![nil, .null, ""].contains(claim.spec[$0])
+    if claim.spec.volumeMode == "Block" { return "volumeMode: Block is not supported" }
+    if claim.spec.selector != nil { return "the PVC's spec.selector is not supported" }
+    if claim.spec.dataSourceRef != nil { return "the PVC's spec.dataSourceRef is not supported" }
+    if claim.spec.volumeAttributesClassName ?? "" != "" {
+      return "the PVC's spec.volumeAttributesClassName is not supported"
     }
-    if let ofClaim { return "the PVC's spec.\(ofClaim) is not supported" }
-    return ["parameters", "mountOptions"].first { storage.object.json[$0] != nil }
-      .map { "StorageClass \($0) are not supported" }
+    if !storage.fields.parameters.isEmpty { return "StorageClass parameters are not supported" }
+    return storage.fields.mountOptions.isEmpty ? nil : "StorageClass mountOptions are not supported"
   }
 
   /// Tells whether a provisioner has been asked for the claim's volume, and may yet make it.
@@ -53,29 +54,33 @@ struct VolumeRequest {
   func volume(
     named name: String, at path: String, on node: ObjectMeta, unlimitedBecause reason: String?
   ) -> JSONObject {
-    var json = JSONObject()
-    json["metadata"] = ["name": .string(name), "finalizers": [.string(LocalProvisioner.finalizer)]]
-    json.annotate(PersistentVolume.provisionerAnnotation, LocalProvisioner.identity)
-    json.annotate(LocalProvisioner.nodeAnnotation, node.name)
-    json.annotate(Self.unlimitedAnnotation, reason)
-    json["spec"] = [
-      "capacity": ["storage": .string(capacity.description)],
-      "local": ["path": .string(path)],
-      "accessModes": .array(claim.accessModes),
-      "claimRef": claim.reference,
-      "persistentVolumeReclaimPolicy": storage.object.json["reclaimPolicy"] ?? "Delete",
-      "storageClassName": .string(storage.object.meta.name),
-      "nodeAffinity": ["required": ["nodeSelectorTerms": [Self.term(selecting: node)]]],
-    ]
-    return json
+    var volume = CoreV1.PersistentVolume.empty
+    volume.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.finalizers) = (name, [LocalProvisioner.finalizer])
+      $0.annotations[PersistentVolume.provisionerAnnotation] = LocalProvisioner.identity
+      $0.annotations[LocalProvisioner.nodeAnnotation] = node.name
+      $0.annotations[Self.unlimitedAnnotation] = reason
+    }
+    volume.spec = CoreV1.PersistentVolumeSpec {
+      $0.capacity["storage"] = capacity
+      $0.local = .init { $0.path = path }
+      ($0.accessModes, $0.claimRef) = (claim.accessModes, claim.reference)
+      $0.persistentVolumeReclaimPolicy = storage.fields.reclaimPolicy ?? "Delete"
+      $0.storageClassName = storage.object.meta.name
+      $0.nodeAffinity = .init {
+        $0.required = .init { $0.nodeSelectorTerms = [Self.term(selecting: node)] }
+      }
+    }
+    return volume.json
   }
 
   /// Tools expect the host's label, but only one that repeats the node's name is sure to be unique.
-  private static func term(selecting node: ObjectMeta) -> JSONValue {
-    func requirement(_ key: String) -> JSONValue {
-      [["key": .string(key), "operator": "In", "values": [.string(node.name)]]]
+  private static func term(selecting node: ObjectMeta) -> CoreV1.NodeSelectorTerm {
+    func requirement(_ key: String) -> [CoreV1.NodeSelectorRequirement] {
+      [.init { ($0.key, $0.operator, $0.values) = (key, "In", [node.name]) }]
     }
     return node.labels[hostLabel] == node.name
-      ? ["matchExpressions": requirement(hostLabel)] : ["matchFields": requirement("metadata.name")]
+      ? .init { $0.matchExpressions = requirement(hostLabel) }
+      : .init { $0.matchFields = requirement("metadata.name") }
   }
 }

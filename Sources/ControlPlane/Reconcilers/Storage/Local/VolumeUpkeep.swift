@@ -10,7 +10,7 @@ struct VolumeUpkeep {
   let view: ClusterView
   let now: WallTime
 
-  private static let growthConditions: [JSONValue?] = ["Resizing", "FileSystemResizePending"]
+  private static let growthConditions = ["Resizing", "FileSystemResizePending"]
 
   var plan: Plan {
     // Another's finalizer may hold the object long after all is done here.
@@ -68,20 +68,19 @@ struct VolumeUpkeep {
   // MARK: - Growth
 
   private func grown(_ claim: VolumeClaim, to capacity: Quantity) -> Plan {
-    let amount: JSONValue = ["storage": .string(capacity.description)]
-    var json = volume.object.json
-    json.edit("spec") { $0["capacity"] = amount }
+    var updated = CoreV1.PersistentVolume(volume.object)
+    updated.spec.capacity["storage"] = capacity
     let text =
       "MountVolume.NodeExpandVolume succeeded for volume \"\(volume.name)\" \(errand.place.node)"
     return write(
-      [.update(from: volume.object, to: json), status(of: claim, capacity: amount)],
+      [.update(from: volume.object, to: updated.json), status(of: claim, capacity: capacity)],
       event: EventNote(regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text)
     )
   }
 
   private func awaitRestart(_ claim: VolumeClaim) -> Plan {
     let type = "FileSystemResizePending"
-    guard Conditions(claim.object.json["status"])[type] == nil else { return .nothing }
+    guard claim.status.conditions[type] == nil else { return .nothing }
     let text =
       "Waiting for user to (re-)start a pod to finish file system resize of volume on node."
     return write(
@@ -94,25 +93,13 @@ struct VolumeUpkeep {
   /// The condition takes the place of all earlier ones about growth.
   private func status(
     of claim: VolumeClaim, condition type: String? = nil, message: String? = nil,
-    capacity: JSONValue? = nil
+    capacity: Quantity? = nil
   ) -> Intent {
-    var json = claim.object.json
-    var conditions = Conditions(json["status"]).list.filter {
-      !Self.growthConditions.contains($0["type"])
-    }
-    if let type {
-      var condition = JSONObject()
-      condition["type"] = .string(type)
-      condition["status"] = "True"
-      condition["lastTransitionTime"] = .string(now.rfc3339)
-      condition["message"] = message.map(JSONValue.string)
-      conditions.append(.object(condition))
-    }
-    json.edit("status") { status in
-      status["conditions"] = conditions.isEmpty ? nil : .array(conditions)
-      if let capacity { status["capacity"] = capacity }
-    }
-    return .updateStatus(from: claim.object, to: json)
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    updated.status.conditions.removeAll { Self.growthConditions.contains($0.type) }
+    if let type { updated.status.conditions.set(.init(type, "True", "", message ?? ""), at: now) }
+    if let capacity { updated.status.capacity["storage"] = capacity }
+    return .updateStatus(from: claim.object, to: updated.json)
   }
 
   private func write(_ intents: [Intent], event: EventNote? = nil) -> Plan {

@@ -28,15 +28,13 @@ struct Remedies {
 
   /// By default a node counts as an empty domain although its taint keeps the pod off it.
   private var spreading: String? {
-    var json = trial.pod.json
-    guard let constraints = json["spec"]?["topologySpreadConstraints"]?.array else { return nil }
-    let honoring = constraints.map { constraint -> JSONValue in
-      var changed = constraint.object ?? JSONObject()
-      changed["nodeTaintsPolicy"] = "Honor"
-      return .object(changed)
-    }
-    json.edit("spec") { $0["topologySpreadConstraints"] = .array(honoring) }
-    let pod = StoredObject(key: trial.pod.key, json: json, createRevision: 0, modRevision: 0)
+    var changed = CoreV1.Pod(trial.pod)
+    var constraints = changed.spec.topologySpreadConstraints
+    guard !constraints.isEmpty else { return nil }
+    for index in constraints.indices { constraints[index].nodeTaintsPolicy = "Honor" }
+    changed.spec.topologySpreadConstraints = constraints
+    let pod = StoredObject(
+      key: trial.pod.key, json: changed.json, createRevision: 0, modRevision: 0)
     guard PlacementTrial(pod, in: view, by: trial.profile).fits else { return nil }
     return "with nodeTaintsPolicy: Honor in its topology spread constraints"
   }
@@ -47,7 +45,7 @@ struct Remedies {
       let refusals = trial.filters.allRefusals(by: node)
       guard refusals.count == 1, case .insufficient(let resource) = refusals[0] else { continue }
       // The user can change only what the containers ask for.
-      let overhead = ResourceAmounts(trial.pod.json["spec"]?["overhead"]).amount(ofAny: resource)
+      let overhead = ResourceAmounts(CoreV1.Pod(trial.pod).spec.overhead).amount(ofAny: resource)
       let free = node.free(resource) - overhead
       let share = Score.share(free, of: trial.applicant.demands.requests.amount(ofAny: resource))
       if free > 0, share > best?.share ?? -1 { best = (resource, free, share) }
@@ -77,7 +75,7 @@ struct Remedies {
     for workload in scalable.flatMap({ view.objects($0) }) where workload.meta.controller == nil {
       let pods = view.pods(of: workload).filter(\.isActivePod)
       guard !pods.contains(where: { $0.key == trial.pod.key }),
-        let wanted = workload.json["spec"]?["replicas"]?.int64.map(Int.init),
+        let wanted = Common.Workload(workload).spec.replicas.map(Int.init),
         let gone = departuresNeeded(of: inOrderOfDeletion(pods, of: workload)),
         pods.count - gone < wanted
       else { continue }
@@ -133,9 +131,7 @@ struct Remedies {
     let wanted = wantedLabels
     for node in nodes(refusingOnlyBy: { $0 == .affinity || $0 == .volumeAffinity }) {
       for (name, value) in wanted where node.meta.labels[name] != value {
-        let fits = fits(on: node) { json in
-          json.edit("metadata") { meta in meta.edit("labels") { $0[name] = .string(value) } }
-        }
+        let fits = fits(on: node) { $0.metadata.labels[name] = value }
         if fits { return "if you add the label \(name)=\(value) to \(node.name)" }
       }
     }
@@ -145,13 +141,12 @@ struct Remedies {
   /// The labels that the pod's selector, its required affinity and its volumes name, but for those
   /// that state facts of the host.
   private var wantedLabels: [(name: String, value: String)] {
-    let affinity = trial.pod.json["spec"]?["affinity"]?["nodeAffinity"]
+    let affinity = CoreV1.Pod(trial.pod).spec.affinity?.nodeAffinity
     let selectors =
-      [affinity?["requiredDuringSchedulingIgnoredDuringExecution"]]
-      + (trial.filters.volumes?.volumes ?? []).map { $0.spec["nodeAffinity"]?["required"] }
-    let terms = selectors.flatMap { $0?["nodeSelectorTerms"]?.array ?? [] }
-    let required = terms.flatMap { $0["matchExpressions"]?.array ?? [] }
-      .map { (name: $0["key"]?.string ?? "", value: $0["values"]?[0]?.string ?? "true") }
+      [affinity?.requiredDuringSchedulingIgnoredDuringExecution]
+      + (trial.filters.volumes?.volumes ?? []).map { $0.spec.nodeAffinity?.required }
+    let required = selectors.flatMap { $0?.nodeSelectorTerms ?? [] }.flatMap(\.matchExpressions)
+      .map { (name: $0.key, value: $0.values.first ?? "true") }
     return (trial.applicant.demands.nodeSelector.map { ($0.name, $0.value) } + required)
       .filter { !$0.name.hasPrefix("kubernetes.io/") && !$0.name.hasPrefix("beta.kubernetes.io/") }
   }
@@ -169,18 +164,16 @@ struct Remedies {
 
   private var uncordoning: String? {
     nodes { $0 == .unschedulable || $0 == .taint(key: Self.cordon, value: "") }.first { node in
-      fits(on: node) { json in
-        Self.removeTaint(Self.cordon, from: &json)
-        json.edit("spec") { $0["unschedulable"] = nil }
+      fits(on: node) { node in
+        Self.removeTaint(Self.cordon, from: &node)
+        node.spec.unschedulable = false
       }
     }
     .map { "if you uncordon \($0.name)" }
   }
 
-  private static func removeTaint(_ key: String, from node: inout JSONObject) {
-    node.edit("spec") { spec in
-      spec["taints"] = .array((spec["taints"]?.array ?? []).filter { $0["key"]?.string != key })
-    }
+  private static func removeTaint(_ key: String, from node: inout CoreV1.Node) {
+    node.spec.taints.removeAll { $0.key == key }
   }
 
   private func nodes(refusingOnlyBy matches: (Refusal) -> Bool) -> [NodeState] {
@@ -188,11 +181,12 @@ struct Remedies {
     return Array(found.prefix(Self.nodeTrialsMax))
   }
 
-  /// Labels and taints also decide which nodes count for spreading, so all is counted anew.
-  private func fits(on node: NodeState, _ change: (inout JSONObject) -> Void) -> Bool {
-    var json = node.object.json
-    change(&json)
-    let changed = StoredObject(key: node.object.key, json: json, createRevision: 0, modRevision: 0)
+  /// Labels and taints also decide which nodes count for spreading, so all is counted again.
+  private func fits(on node: NodeState, _ change: (inout CoreV1.Node) -> Void) -> Bool {
+    var fields = CoreV1.Node(node.object)
+    change(&fields)
+    let changed = StoredObject(
+      key: node.object.key, json: fields.json, createRevision: 0, modRevision: 0)
     var (snapshot, filters) = (trial.snapshot, trial.filters)
     snapshot.follow(old: node.object, new: changed, in: view)
     // The view does not know the pods for which room is only held.

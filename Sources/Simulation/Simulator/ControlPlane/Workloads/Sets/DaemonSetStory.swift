@@ -38,10 +38,10 @@ struct DaemonSetStory: SetStory {
 
   /// Taints a node and deletes its pods, which must not come back.
   private static func close(_ node: String) -> [UserAction] {
-    let taint = Taint(key: "closed", effect: .noSchedule).json
+    let taint = Taint(key: "closed", effect: .noSchedule).view.json
     let mark = UserAction.edit(ObjectKey(.node, name: node)) { spec in
       spec["taints"] = .array(
-        (spec["taints"]?.array ?? []).filter { $0["key"] != "closed" } + [taint])
+        (spec["taints"]?.array ?? []).filter { $0["key"] != "closed" } + [.object(taint)])
     }
     var clear = UserAction("clear \(node)") { turn in
       guard let pod = turn.anyPod(where: { $0.pod?.demands.pinnedNode == node }) else {

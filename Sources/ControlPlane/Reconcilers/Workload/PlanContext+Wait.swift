@@ -3,11 +3,6 @@ import JSON
 import Objects
 import ReconcilerKit
 
-extension JSONValue {
-  /// Reads a member that is a time; nil for an absent one and for nonsense.
-  func time(_ name: String) -> WallTime? { self[name]?.string.flatMap(WallTime.init(rfc3339:)) }
-}
-
 extension PlanContext {
   /// Returns how long to wait for a time of day, a minute at most. Timers follow the monotonic
   /// clock, which neither runs while the host sleeps nor leaps when its date is set.

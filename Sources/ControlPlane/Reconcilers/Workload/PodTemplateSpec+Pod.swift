@@ -1,0 +1,39 @@
+import Objects
+import ReconcilerKit
+
+extension CoreV1.PodTemplateSpec {
+  /// Returns a pod that `owner` controls (controller.GetPodFromTemplate). `labels` and
+  /// `annotations` are added to the template's. `generateName` is `<owner>-` by default.
+  func pod(
+    named name: String, of owner: StoredObject, generateName: String? = nil,
+    labels: [String: String] = [:], annotations: [String: String] = [:]
+  ) -> CoreV1.Pod {
+    var meta = MetaV1.ObjectMeta.empty
+    meta.name = name
+    meta.generateName = generateName ?? "\(owner.meta.name)-"
+    meta.namespace = owner.meta.namespace
+    meta.labels = metadata.labels
+    meta.labels.merge(labels)
+    meta.annotations = metadata.annotations
+    meta.annotations.merge(annotations)
+    meta.finalizers = metadata.finalizers
+    meta.ownerReferences = owner.asController
+    return CoreV1.Pod {
+      ($0.apiVersion, $0.kind, $0.metadata, $0.spec) = (
+        Kind.pod.apiVersion, Kind.pod.name, meta, spec
+      )
+    }
+  }
+}
+
+extension LabelSelector {
+  /// Reads a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
+  /// not select the workload's own template, since such a workload would create pods forever.
+  init?(ofWorkload workload: StoredObject) {
+    let template = Common.Workload(workload).spec.template
+    self = workload.selector
+    guard !template.isEmpty, !isEverything, matches(template.metadata.labels.dictionary) else {
+      return nil
+    }
+  }
+}

@@ -1,0 +1,12 @@
+import JSON
+
+/// The conditions of a status as JSON, so that tests check the written form without the views.
+struct RawConditions {
+  let list: [JSONValue]
+
+  init(_ status: JSONValue?) { list = status?["conditions"]?.array ?? [] }
+
+  subscript(type: String) -> JSONValue? { list.first { $0["type"]?.string == type } }
+
+  func holds(_ type: String) -> Bool { self[type]?["status"] == "True" }
+}
