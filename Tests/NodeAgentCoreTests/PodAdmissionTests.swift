@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct `Pods that a node refuses` {
   private func demands(_ spec: String) throws -> PodDemands {
-    PodDemands(try JSONValue(parsing: Bytes(spec)))
+    PodDemands(.init(value: try JSONValue(parsing: Bytes(spec))))
   }
 
   private func admission(_ others: [String] = []) throws -> PodAdmission {

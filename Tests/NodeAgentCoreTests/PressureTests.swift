@@ -73,7 +73,8 @@ import Testing
     let pods = rows.map { row in
       let spec = spec(priority: row.priority, request: row.request)
       return Shortage.Candidate(
-        uid: row.uid, rank: PodRank(spec), requests: PodDemands(spec).requests,
+        uid: row.uid, rank: PodRank(.init(value: spec)),
+        requests: PodDemands(.init(value: spec)).requests,
         use: PodUse(total: row.use << 20, containers: ["main": row.use << 20]))
     }
     func shortage(_ signal: PressureSignal) -> Shortage {
@@ -101,7 +102,8 @@ import Testing
       (spec(priority: 2_000_000_000), [.disk], nil),
     ]
     for (spec, pressures, named) in rows {
-      let refusal = PodRank(spec).refusal(under: pressures, demands: PodDemands(spec))
+      let refusal = PodRank(.init(value: spec)).refusal(
+        under: pressures, demands: PodDemands(.init(value: spec)))
       #expect(refusal?.message == named.map { "The node had condition: [\($0)]. " })
     }
   }

@@ -20,7 +20,7 @@ struct AgentPod: Sendable {
   private var manifest: JSONValue?
   /// What it asks of the node.
   private(set) var demands = PodDemands.none
-  private(set) var rank = PodRank(nil)
+  private(set) var rank = PodRank(.empty)
   /// The node's labels, as they were when the pod was bound; nil where nobody told them.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
@@ -213,21 +213,20 @@ struct AgentPod: Sendable {
     }
     outline = PodOutline(value)
     if StaticPod.isStatic(uid) { manifest = value }
-    let asked = PodDemands(value["spec"] ?? .null)
-    // A pod that is resized before anything of it was ordered is judged anew.
+    let object = CoreV1.Pod(value: value)
+    let asked = PodDemands(object.spec)
+    // A pod that is resized before it has started must be admitted again.
     if orders == nil, asked.requests != demands.requests { admittedAt = nil }
     demands = asked
-    rank = PodRank(value["spec"])
-    nodeLabels = value["node"]?["labels"]?.object.map { labels in
-      labels.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
-    }
+    rank = PodRank(object.spec)
+    nodeLabels = value["node"]?["labels"]?.object.map { StringMap($0).dictionary }
     runtime = startedAs ?? reading.runtime
     if startedAs == nil, !reading.isHollow {
       runtime = RuntimeClass.chosen(by: value) ?? runtime
     }
     var reading = reading
     reading.runtime = runtime
-    let references = PodReferences(of: value.object ?? JSONObject())
+    let references = PodReferences(of: object)
     guard references.configMaps.count + references.secrets.count <= PodSources.countMax else {
       throw .invalid(
         field: "spec", expected: "at most \(PodSources.countMax) ConfigMaps and Secrets")
@@ -240,7 +239,7 @@ struct AgentPod: Sendable {
       for order in (ordering ?? orders)?.containers ?? [] {
         reading.started[order.spec.name] = order.spec.environment
       }
-      need(reading.isHollow ? [] : Self.sourceKeys(value, for: reading))
+      need(reading.isHollow ? [] : Self.sourceKeys(object, for: reading))
       reading.sources = sources?.variables
     }
     let pod = try Pod(value, uid: uid, for: reading)
@@ -261,19 +260,15 @@ struct AgentPod: Sendable {
     sourceKeys = Set(keys)
   }
 
-  /// The sources of the variables of host processes that have not begun.
-  private static func sourceKeys(_ pod: JSONValue, for reading: PodReading) -> [ObjectKey] {
-    let namespace = pod["metadata"]?["namespace"]?.string ?? "default"
-    var spec = JSONObject()
-    for list in ["initContainers", "containers"] {
-      let waiting = (pod["spec"]?[list]?.array ?? []).filter { container in
-        let name = container["name"]?.string ?? ""
-        return reading.started[name] == nil
-          && (list == "containers" || !reading.wasSkipped(initContainer: name, of: pod["spec"]))
-      }
-      spec[list] = .array(waiting)
+  /// Returns the sources of the variables of host processes that have not started.
+  private static func sourceKeys(_ pod: CoreV1.Pod, for reading: PodReading) -> [ObjectKey] {
+    let spec = pod.spec
+    let initial = spec.initContainers.filter {
+      !reading.wasSkipped(initContainer: $0.name, of: spec)
     }
-    return PodSources.keys(of: .object(spec), in: namespace)
+    let waiting = (initial + spec.containers).filter { reading.started[$0.name] == nil }
+    return PodSources.keys(
+      of: .init { $0.containers = waiting }, in: pod.metadata.namespaceOrDefault)
   }
 
   // MARK: - What happens

@@ -39,10 +39,10 @@ struct PodAdmission {
   func failure(of pod: PodDemands, nodeLabels: [String: String]?) -> PodFailure? {
     if let failure = shortage(for: pod) { return failure }
     if let nodeLabels {
-      let labels = nodeLabels.map { JSONObject.Member(name: $0, value: .string($1)) }
-      var object = JSONObject()
-      object["metadata"] = ["name": .string(node), "labels": .object(JSONObject(distinct: labels))]
-      if !pod.selects(ObjectMeta(of: object)) {
+      let object = CoreV1.Node {
+        ($0.metadata.name, $0.metadata.labels) = (node, StringMap(nodeLabels))
+      }
+      if !pod.selects(ObjectMeta(of: object.json)) {
         return Self.predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
       }
     }

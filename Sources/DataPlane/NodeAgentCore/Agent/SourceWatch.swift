@@ -37,17 +37,18 @@ struct SourceWatch: Sendable {
   mutating func take(_ text: Bytes?) {
     guard let text else { return (files, variables) = (nil, nil) }
     do throws(JSONError) {
-      let object = try JSONValue(parsing: text)
-      variables = Self.entries(object["data"], areEncoded: isSecret)
-      files = variables?.merging(Self.entries(object["binaryData"], areEncoded: true)) { $1 }
+      // A Secret has the same fields.
+      let object = CoreV1.ConfigMap(value: try JSONValue(parsing: text))
+      variables = Self.entries(object.data, areEncoded: isSecret)
+      files = variables?.merging(Self.entries(object.binaryData, areEncoded: true)) { $1 }
     } catch {
       // Only a write past the API can leave such a text; it holds no entries.
       (files, variables) = ([:], [:])
     }
   }
 
-  private static func entries(_ map: JSONValue?, areEncoded: Bool) -> [String: Bytes] {
-    (map?.object?.members ?? []).reduce(into: [:]) { entries, member in
+  private static func entries(_ map: StringMap, areEncoded: Bool) -> [String: Bytes] {
+    map.json.members.reduce(into: [:]) { entries, member in
       let text = member.value.string ?? ""
       entries[member.name] = areEncoded ? Base64.decode(text) : Bytes(text)
     }

@@ -19,25 +19,25 @@ public struct StaticPod: Hashable, Sendable {
 
   /// Reads a manifest in YAML or JSON. `digest` gives 16 hexadecimal digits of a hash.
   public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(Refusal) {
-    let pod = try Self.pod(in: manifest)
-    guard let base = pod["metadata"]?["name"]?.string, NodeKeys.isValidName("\(base)-\(node)")
+    let document = try Self.pod(in: manifest)
+    let pod = CoreV1.Pod(value: document)
+    let (name, namespace) = ("\(pod.metadata.name)-\(node)", pod.metadata.namespaceOrDefault)
+    guard !pod.metadata.name.isEmpty, NodeKeys.isValidName(name)
     else { throw Refusal(message: "metadata.name: expected lowercase letters, digits and '-'") }
-    guard var spec = pod["spec"]?.object, spec["containers"]?.array?.isEmpty == false else {
+    guard !pod.spec.containers.isEmpty else {
       throw Refusal(message: "spec.containers: expected at least one container")
     }
-    let (name, namespace) = ("\(base)-\(node)", pod["metadata"]?["namespace"]?.string ?? "default")
-    try Self.checkIndependence(of: .object(spec), in: namespace)
-    uid = Self.prefix + digest(Bytes("\(namespace)/\(name)")) + "-" + digest(Bytes(pod.text()))
-    spec["nodeName"] = .string(node)
-    var metadata = JSONObject()
-    metadata["name"] = .string(name)
-    metadata["namespace"] = .string(namespace)
-    metadata["uid"] = .string(uid)
-    for field in ["labels", "annotations"] { metadata[field] = pod["metadata"]?[field] }
-    let desired: JSONValue = [
-      "apiVersion": "v1", "kind": "Pod", "metadata": .object(metadata), "spec": .object(spec),
-    ]
-    value = Bytes(desired.text())
+    try Self.checkIndependence(of: pod.spec, in: namespace)
+    let uid =
+      Self.prefix + digest(Bytes("\(namespace)/\(name)")) + "-" + digest(Bytes(document.text()))
+    var desired = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
+    desired.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace, $0.uid) = (name, namespace, uid)
+      ($0.labels, $0.annotations) = (pod.metadata.labels, pod.metadata.annotations)
+    }
+    desired.spec = pod.spec
+    desired.spec.nodeName = node
+    (self.uid, value) = (uid, desired.json.bytes)
   }
 
   /// Tells a static pod's uid from those that the control plane gives.
@@ -61,10 +61,12 @@ public struct StaticPod: Hashable, Sendable {
     return values[0]
   }
 
-  private static func checkIndependence(of spec: JSONValue, in namespace: String) throws(Refusal) {
-    let fields = (spec["volumes"]?.array ?? []).flatMap { $0.object?.members ?? [] }
-    guard fields.allSatisfy({ volumeKinds.contains($0.name) }), spec["serviceAccountName"] == nil,
-      spec["serviceAccount"] == nil, PodSources.allKeys(of: spec, in: namespace).isEmpty
+  private static func checkIndependence(of spec: CoreV1.PodSpec, in namespace: String)
+    throws(Refusal)
+  {
+    guard spec.volumes.flatMap(\.json.members).allSatisfy({ volumeKinds.contains($0.name) }),
+      spec.serviceAccountName.isEmpty, spec.serviceAccount.isEmpty,
+      PodSources.allKeys(of: spec, in: namespace).isEmpty
     else {
       throw Refusal(
         message: "a static pod cannot use ConfigMaps, Secrets, PVCs or service accounts: provide "

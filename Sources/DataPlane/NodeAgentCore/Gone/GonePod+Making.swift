@@ -27,9 +27,9 @@ extension GonePod {
     var history = history
     history.add(record)
     let logCount = record.containers.flatMap(\.exits).count
-    containers = PodSetup.containerLists.flatMap { pod["spec"]?[$0]?.array ?? [] }.map { spec in
-      let name = spec["name"]?.string ?? ""
-      var container = Container(name: name, image: spec["image"]?.string ?? "")
+    containers = CoreV1.Pod(pod).spec.allContainers.map { spec in
+      let name = spec.name
+      var container = Container(name: name, image: spec.image)
       container.peak = history.peaks[name]
       container.attempts = (record[name]?.exits ?? []).map { exit in
         Attempt(exit, log: LogTail.text(of: log(name, exit.attempt), logCount: logCount))

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// Says when and how the hollow containers of a pod end, as the pod's annotations ask.
 struct HollowEnding: Equatable, Sendable {
@@ -14,14 +15,14 @@ struct HollowEnding: Equatable, Sendable {
   /// Returns nil where the pod names no valid run time: its containers run until they are stopped.
   init?(pod value: Bytes) {
     // The agent rejects a pod that is invalid JSON, and reports why.
-    guard let pod = try? JSONValue(parsing: value) else { return nil }
-    let annotations = pod["metadata"]?["annotations"]
-    guard let text = annotations?["keelson.dev/hollow-run-time"]?.string,
+    guard let pod = try? CoreV1.Pod(value: JSONValue(parsing: value)) else { return nil }
+    let annotations = pod.metadata.annotations
+    guard let text = annotations["keelson.dev/hollow-run-time"],
       let runTime = Duration(goText: text), Self.runTimes.contains(runTime)
     else { return nil }
     self.runTime = runTime
-    let code = annotations?["keelson.dev/hollow-exit-code"]?.string.flatMap { UInt8($0) }
+    let code = annotations["keelson.dev/hollow-exit-code"].flatMap { UInt8($0) }
     end = ProcessEnd(code: Int32(code ?? 0))
-    containers = (pod["spec"]?["containers"]?.array ?? []).compactMap { $0["name"]?.string }
+    containers = pod.spec.containers.map(\.name)
   }
 }

@@ -21,7 +21,7 @@ extension HollowNode {
 
   private static func usage(of pod: DesiredPodFile) -> Usage {
     guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
-    return Usage(annotation: json["metadata"]?["annotations"]?[usageAnnotation]?.string ?? "")
+    return Usage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
   }
 }
 

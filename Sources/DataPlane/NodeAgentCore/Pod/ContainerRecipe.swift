@@ -1,6 +1,7 @@
 import Base
 import ImageStoreCore
 import JSON
+import Objects
 
 /// A container as its pod describes it. The spec of each attempt is made of it anew, with the
 /// image, the addresses, the ConfigMaps and the Secrets of that moment.
@@ -26,12 +27,14 @@ struct ContainerRecipe: Sendable {
     resources = try ContainerResources(reader)
   }
 
+  private var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
+
   /// Whether its `resizePolicy` wants a new attempt for the change from these resources to its own.
   func restarts(toResizeFrom old: ContainerResources) -> Bool {
-    (reader.value["resizePolicy"]?.array ?? []).contains { policy in
-      guard policy["restartPolicy"]?.string == "RestartContainer" else { return false }
+    container.resizePolicy.contains { policy in
+      guard policy.restartPolicy == "RestartContainer" else { return false }
       let amount: KeyPath<ResourceLimits, Int64?> =
-        policy["resourceName"]?.string == "cpu" ? \.cpuMillicores : \.memoryBytes
+        policy.resourceName == "cpu" ? \.cpuMillicores : \.memoryBytes
       return old.requests[keyPath: amount] != resources.requests[keyPath: amount]
         || old.limits[keyPath: amount] != resources.limits[keyPath: amount]
     }
@@ -53,7 +56,7 @@ struct ContainerRecipe: Sendable {
     }
     var image = image
     // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
-    image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
+    image.user = fields.object.metadata.annotations[Self.userKey] ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
     oci.runtime = try reading.runtimeHandlers.program(of: RuntimeClass.handler(of: fields.pod))
     oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
@@ -98,10 +101,10 @@ struct ContainerRecipe: Sendable {
     oci.security = try ContainerSecurity(reader, pod: pod)
     if let refusal = oci.security.refusal(imageUser: image.user) { throw .absent(refusal) }
     oci.resources = resources
-    oci.console.hasInput = reader.value["stdin"]?.bool == true
-    oci.console.closesInputOnce = reader.value["stdinOnce"]?.bool == true
-    oci.console.isTerminal = reader.value["tty"]?.bool == true
-    oci.stopSignal = reader.value["lifecycle"]?["stopSignal"]?.string ?? image.stopSignal
+    oci.console.hasInput = container.stdin
+    oci.console.closesInputOnce = container.stdinOnce
+    oci.console.isTerminal = container.tty
+    oci.stopSignal = container.lifecycle?.stopSignal ?? image.stopSignal
     oci.terminationMessagePath = try reader["terminationMessagePath"].text() ?? ""
     oci.fallsBackToLogs = try reader["terminationMessagePolicy"].text() == "FallbackToLogsOnError"
     oci.target = try reader["targetContainerName"].text() ?? ""

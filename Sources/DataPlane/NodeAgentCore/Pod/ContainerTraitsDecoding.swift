@@ -120,8 +120,9 @@ extension PodReader {
     let wanted = self["port"].ifPresent?.value
     var number = wanted?.int64 ?? wanted?.string.flatMap { Int64($0) }
     if number == nil, let name = wanted?.string {
-      let ports = container.value["ports"]?.array ?? []
-      number = ports.first { $0["name"]?.string == name }?["containerPort"]?.int64
+      number =
+        CoreV1.Container(value: container.value).ports.first { $0.name == name && !name.isEmpty }?
+        .containerPort
     }
     guard let number, (1...65_535).contains(number) else {
       throw self["port"].expected("a number from 1 to 65535, or the name of a container port")

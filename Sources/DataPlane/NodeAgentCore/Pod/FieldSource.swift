@@ -9,14 +9,13 @@ struct FieldSource {
   let uid: String
   let reading: PodReading
 
-  var containerCount: Int {
-    PodSetup.containerLists.reduce(0) { $0 + (pod["spec"]?[$1]?.array?.count ?? 0) }
-  }
+  var object: CoreV1.Pod { CoreV1.Pod(value: pod) }
+  var containerCount: Int { object.spec.allContainers.count }
 
-  /// Whether a variable's value comes from elsewhere.
-  private func hasReferences(_ container: PodReader) -> Bool {
-    container.value["envFrom"]?.array?.isEmpty == false
-      || (container.value["env"]?.array ?? []).contains { $0["valueFrom"] != nil }
+  /// Returns whether the value of any variable comes from another object or field.
+  private func hasReferences(_ reader: PodReader) -> Bool {
+    let container = CoreV1.Container(value: reader.value)
+    return !container.envFrom.isEmpty || container.env.contains { $0.valueFrom != nil }
   }
 
   /// The container's variables behind `base`, which they may refer to and replace. A process of the
@@ -78,7 +77,7 @@ struct FieldSource {
 
   // MARK: - ConfigMaps and Secrets
 
-  private var namespace: String { pod["metadata"]?["namespace"]?.string ?? "default" }
+  private var namespace: String { object.metadata.namespaceOrDefault }
 
   /// What an object holds. Nil: nothing is to be taken from it, because it is optional and not
   /// there, or was not read yet, or because nothing is executed.
@@ -146,22 +145,22 @@ struct FieldSource {
 
   /// The fields that the kubelet tells (podFieldSelectorRuntimeValue); nil for any other.
   func field(_ path: String) -> String? {
-    let metadata = pod["metadata"]
+    let metadata = object.metadata
     switch path {
-    case "metadata.name": return metadata?["name"]?.string ?? ""
-    case "metadata.namespace": return metadata?["namespace"]?.string ?? "default"
+    case "metadata.name": return metadata.name
+    case "metadata.namespace": return namespace
     case "metadata.uid": return uid
     case "spec.nodeName": return reading.node
-    case "spec.serviceAccountName": return pod["spec"]?["serviceAccountName"]?.string ?? ""
+    case "spec.serviceAccountName": return object.spec.serviceAccountName
     case "status.hostIP": return reading.addresses.host.first ?? ""
     case "status.hostIPs": return reading.addresses.host.joined(separator: ",")
     case "status.podIP": return reading.addresses.pod.first ?? ""
     case "status.podIPs": return reading.addresses.pod.joined(separator: ",")
     default:
-      for list in ["labels", "annotations"] {
+      for (list, map) in [("labels", metadata.labels), ("annotations", metadata.annotations)] {
         guard path.hasPrefix("metadata.\(list)['"), path.hasSuffix("']") else { continue }
         let key = path.dropFirst("metadata.\(list)['".count).dropLast(2)
-        return metadata?[list]?[String(key)]?.string ?? ""
+        return map[String(key)] ?? ""
       }
       return nil
     }
@@ -176,9 +175,9 @@ struct FieldSource {
   ) throws(PodError) -> String? {
     let path = try reader["resource"].requiredText()
     let name = try reader["containerName"].text() ?? ""
-    let spec = pod["spec"]
-    let all = (spec?["containers"]?.array ?? []) + (spec?["initContainers"]?.array ?? [])
-    let asked = name.isEmpty ? container.value : all.first { $0["name"]?.string == name }
+    let all = object.spec.containers + object.spec.initContainers
+    let asked =
+      name.isEmpty ? CoreV1.Container(value: container.value) : all.first { $0.name == name }
     guard let asked else {
       throw reader["containerName"].expected("the name of a container in the pod")
     }
@@ -189,8 +188,8 @@ struct FieldSource {
     guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
       throw reader["resource"].expected("a resource such as limits.cpu")
     }
-    let amounts = ResourceAmounts(asked["resources"]?[parts[0]])
     let isLimit = parts[0] == "limits"
+    let amounts = ResourceAmounts(isLimit ? asked.resources.limits : asked.resources.requests)
     switch parts[1] {
     case "cpu":
       let milli = amounts.cpuMilli == 0 && isLimit ? reading.allocatable.cpuMilli : amounts.cpuMilli

@@ -28,11 +28,9 @@ public struct PodReading: Equatable, Sendable {
   /// honoured now must not end it.
   var isAdopted: Bool { !started.isEmpty }
 
-  /// Whether the agent that started the pod passed an init container over: the others have begun
-  /// without it, and it is not made up for.
-  func wasSkipped(initContainer name: String, of spec: JSONValue?) -> Bool {
-    let main = spec?["containers"]?.array ?? []
-    return started[name] == nil && main.contains { started[$0["name"]?.string ?? ""] != nil }
+  /// Returns whether the agent that started the pod skipped an init container. It is not run later.
+  func wasSkipped(initContainer name: String, of spec: CoreV1.PodSpec) -> Bool {
+    started[name] == nil && spec.containers.contains { started[$0.name] != nil }
   }
 
   /// What `read` makes of a field that earlier versions skipped. Where it can make nothing of it,
@@ -76,8 +74,9 @@ extension Pod {
     var containers = ContainerList(source: FieldSource(pod: value, uid: uid, reading: reading))
     let initial = try containers.take(
       try spec["initContainers"].list(atMost: Self.containersMax).filter { reader in
-        let name = reader.value["name"]?.string ?? ""
-        return !reading.wasSkipped(initContainer: name, of: spec.value)
+        !reading.wasSkipped(
+          initContainer: CoreV1.Container(value: reader.value).name,
+          of: CoreV1.Pod(value: value).spec)
       }, areInitial: true)
     let main = try containers.take(
       try spec["containers"].list(atMost: Self.containersMax), areInitial: false)
@@ -117,7 +116,9 @@ extension Pod {
 
   private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality?
   {
-    if spec.value["priorityClassName"] == "system-node-critical" { return .guaranteed }
+    if CoreV1.PodSpec(value: spec.value).priorityClassName == "system-node-critical" {
+      return .guaranteed
+    }
     guard runtime == .process,
       case .success(let resources) = Result(catching: { try PodResources(spec) })
     else { return nil }
@@ -156,15 +157,13 @@ struct PodOutline: Equatable, Sendable {
   init() {}
 
   init(_ value: JSONValue) {
-    let metadata = value["metadata"]
-    name = metadata?["name"]?.string ?? ""
-    namespace = metadata?["namespace"]?.string ?? ""
-    isDeleted = metadata?["deletionTimestamp"]?.string != nil
-    operatingSystem = value["spec"]?["os"]?["name"]?.string
-    containers = (value["spec"]?["containers"]?.array ?? []).compactMap { container in
-      container["name"]?.string.map {
-        Container(name: $0, image: container["image"]?.string ?? "")
-      }
+    let pod = CoreV1.Pod(value: value)
+    name = pod.metadata.name
+    namespace = pod.metadata.namespace
+    isDeleted = pod.metadata.deletionTimestamp != nil
+    operatingSystem = pod.spec.os?.name
+    containers = pod.spec.containers.filter { !$0.name.isEmpty }.map {
+      Container(name: $0.name, image: $0.image)
     }
   }
 }
@@ -186,8 +185,9 @@ private struct ContainerList {
       let isProcess = source.reading.runtime == .process
       let spec =
         try isProcess ? ContainerSpec(reader, source: source) : ContainerSpec(namedBy: reader)
+      let container = CoreV1.Container(value: reader.value)
       var plain = ContainerTraits()
-      plain.image = reader.value["image"]?.string ?? ""
+      plain.image = container.image
       let isStarted = source.reading.started[spec.name] != nil
       var own = try source.reading.skippable(isStarted: isStarted, otherwise: plain) {
         () throws(PodError) in
@@ -196,8 +196,8 @@ private struct ContainerList {
       let policy = try reader["restartPolicy"].text()
       own.isSidecar = areInitial && policy == "Always"
       own.isContained = !isProcess
-      let isEndless = (source.pod["spec"]?["restartPolicy"] ?? "Always") == "Always"
-      own.isAwaited = isEndless && reader.value["stdinOnce"] == true
+      own.isAwaited =
+        container.stdinOnce && ["", "Always"].contains(source.object.spec.restartPolicy)
       try add(own, named: spec.name, by: reader)
       specs.append(spec)
     }
@@ -210,7 +210,7 @@ private struct ContainerList {
     try readers.map { reader throws(PodError) in
       let spec = try ContainerSpec(namedBy: reader)
       var own = ContainerTraits()
-      own.image = reader.value["image"]?.string ?? ""
+      own.image = CoreV1.Container(value: reader.value).image
       own.isContained = true
       try add(own, named: spec.name, by: reader)
       return spec

@@ -35,7 +35,9 @@ final class PodSetup: Sendable {
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
       PodSources.key(.secret, $0.value["name"]?.string ?? "", in: name.namespace)
     }.filter { seen.insert($0).inserted }
-    sources = PodSources.keys(of: spec.value, in: name.namespace) + volumes.sources + pullSecrets
+    sources =
+      PodSources.keys(of: .init(value: spec.value), in: name.namespace) + volumes.sources
+      + pullSecrets
   }
 
   /// The pod reads nothing from the cluster but what every pod is given to call the API server.

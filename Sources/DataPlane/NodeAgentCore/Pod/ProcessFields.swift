@@ -1,4 +1,5 @@
 import JSON
+import Objects
 
 /// What a process on the host cannot be given. A field stands here as known once it is honoured, or
 /// changes nothing about what runs; whatever else a pod asks for is refused by its name, also what
@@ -87,10 +88,7 @@ enum ProcessFields {
   /// The volume that the ServiceAccount admission gives every pod, wanted or not: were it refused,
   /// no pod would run.
   private static func tokenVolumes(_ spec: JSONValue) -> Set<String> {
-    let names = (spec["volumes"]?.array ?? []).compactMap { volume -> String? in
-      guard volume["projected"] != nil else { return nil }
-      return volume["name"]?.string
-    }
+    let names = CoreV1.PodSpec(value: spec).volumes.filter { $0.projected != nil }.map(\.name)
     return Set(names.filter { $0.hasPrefix("kube-api-access-") })
   }
 

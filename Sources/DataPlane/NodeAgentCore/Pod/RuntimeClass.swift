@@ -1,4 +1,5 @@
 import JSON
+import Objects
 
 /// The two ways in which a node runs a pod.
 public enum RuntimeClass: String, Sendable {
@@ -13,15 +14,15 @@ public enum RuntimeClass: String, Sendable {
     switch handler(of: pod) {
     case "process": return .process
     case "":
-      let containers = pod["spec"]?["containers"]?.array ?? []
-      return containers.contains { $0["image"]?.string ?? "none" == "none" } ? .process : nil
+      let images = CoreV1.Pod(value: pod).spec.containers.map(\.image)
+      return images.contains { $0.isEmpty || $0 == "none" } ? .process : nil
     default: return .containers
     }
   }
 
   /// The handler of a pod's RuntimeClass; empty if it has none.
   static func handler(of pod: JSONValue) -> String {
-    pod["runtimeHandler"]?.string ?? pod["spec"]?["runtimeClassName"]?.string ?? ""
+    pod["runtimeHandler"]?.string ?? CoreV1.Pod(value: pod).spec.runtimeClassName ?? ""
   }
 
   /// Throws if the node or the pod's namespace does not allow it to run as a host process.

@@ -9,11 +9,10 @@ struct PodRank: Sendable {
   /// The priority of `system-cluster-critical`.
   private static let criticalPriority: Int64 = 2_000_000_000
 
-  init(_ spec: JSONValue?) {
-    priority = spec?["priority"]?.int64 ?? 0
-    for container in ["initContainers", "containers"].flatMap({ spec?[$0]?.array ?? [] }) {
-      guard let name = container["name"]?.string else { continue }
-      containerRequests[name] = ResourceAmounts(container["resources"]?["requests"])
+  init(_ spec: CoreV1.PodSpec) {
+    priority = spec.priority ?? 0
+    for container in spec.initContainers + spec.containers {
+      containerRequests[container.name] = ResourceAmounts(container.resources.requests)
     }
   }
 

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// The probes and hooks of all containers of a pod that run.
 struct PodHealth: Sendable {
@@ -164,16 +165,13 @@ struct PodHealth: Sendable {
   /// An earlier life of the agent knew more of containers that still run.
   var isUnsure: Bool { containers.values.contains(where: \.isUnsure) }
 
-  /// Takes over what that life knew, out of its report.
+  /// Restores the probe results of an earlier agent process from its report.
   mutating func inherit(_ report: Bytes, record: ObservedPodState?) throws(JSONError) {
-    let status = try JSONValue(parsing: report)["status"]
-    for list in ["initContainerStatuses", "containerStatuses"] {
-      for container in status?[list]?.array ?? [] {
-        let name = container["name"]?.string ?? ""
-        guard container["containerID"]?.string == record?[name]?.containerID else { continue }
-        containers[name]?.inherit(
-          isStarted: container["started"]?.bool == true, isReady: container["ready"]?.bool == true)
-      }
+    let status = CoreV1.Pod(value: try JSONValue(parsing: report)).status
+    for container in status.initContainerStatuses + status.containerStatuses
+    where container.containerID == record?[container.name]?.containerID ?? "" {
+      containers[container.name]?.inherit(
+        isStarted: container.started == true, isReady: container.ready)
     }
   }
 }

@@ -15,5 +15,5 @@ public struct NodeRegistration: Hashable, Sendable {
     return members.isEmpty ? nil : .object(JSONObject(distinct: members))
   }
 
-  var taintsJSON: JSONValue? { taints.isEmpty ? nil : .array(taints.map(\.json)) }
+  var taintsJSON: JSONValue? { taints.isEmpty ? nil : .array(taints.map { .object($0.view.json) }) }
 }

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// A signal that a container gets whenever files of its ConfigMaps and Secrets have changed.
 public struct ChangeSignal: Hashable, Sendable {
@@ -22,15 +23,14 @@ public struct ChangeSignal: Hashable, Sendable {
   ///
   /// Nothing is refused here: a slip in an annotation must not stop a pod that runs.
   static func all(of pod: JSONValue, followed: Set<String>) -> [ChangeSignal] {
-    guard let text = pod["metadata"]?["annotations"]?[annotation]?.string else { return [] }
+    let pod = CoreV1.Pod(value: pod)
+    guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
-    for container in ["initContainers", "containers"].flatMap({ pod["spec"]?[$0]?.array ?? [] }) {
+    for container in pod.spec.initContainers + pod.spec.containers {
       // A subPath keeps the file of the container's start.
-      let whole = (container["volumeMounts"]?.array ?? []).filter { mount in
-        ["subPath", "subPathExpr"].allSatisfy { mount[$0]?.string ?? "" == "" }
-      }
-      let volumes = whole.compactMap { $0["name"]?.string }.filter(followed.contains)
-      if let name = container["name"]?.string, !volumes.isEmpty { mounted[name] = volumes }
+      let whole = container.volumeMounts.filter { $0.subPath.isEmpty && $0.subPathExpr.isEmpty }
+      let volumes = whole.map(\.name).filter(followed.contains)
+      if !volumes.isEmpty { mounted[container.name] = volumes }
     }
     var signals: [String: String] = [:]
     var common: String?

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 extension FieldSource {
   /// The text of a file of the downward API (core/v1 DownwardAPIVolumeFile).
@@ -15,8 +16,8 @@ extension FieldSource {
     }
     let reference = item["fieldRef"]
     switch try reference["fieldPath"].requiredText() {
-    case "metadata.labels": return Self.lines(pod["metadata"]?["labels"])
-    case "metadata.annotations": return Self.lines(pod["metadata"]?["annotations"])
+    case "metadata.labels": return Self.lines(object.metadata.labels)
+    case "metadata.annotations": return Self.lines(object.metadata.annotations)
     case let path:
       if let value = field(path) { return value }
       throw reference["fieldPath"].expected("a pod metadata field, such as metadata.name")
@@ -24,8 +25,8 @@ extension FieldSource {
   }
 
   /// One `name="value"` per line, sorted, without a line break after the last.
-  private static func lines(_ map: JSONValue?) -> String {
-    (map?.object?.members ?? []).sorted { $0.name < $1.name }.map { member in
+  private static func lines(_ map: StringMap) -> String {
+    map.json.members.sorted { $0.name < $1.name }.map { member in
       "\(member.name)=\"\((member.value.string ?? "").unicodeScalars.map(escaped).joined())\""
     }.joined(separator: "\n")
   }
