@@ -32,6 +32,20 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.count == 0)
   }
 
+  @Test mutating func `a pause delays only the next plan of its own key`() {
+    var queue = Queue(informers: 1)
+    queue.add("a")
+    _ = queue.take()
+    queue.finish(
+      "a", .done(lookAgain: nil), needs: [], pause: .milliseconds(50), now: at(0), random: &random)
+    for name in ["a", "b"] { queue.add(name) }
+    queue.runTimers(at(49))
+    #expect([queue.take(), queue.take()] == ["b", nil])
+    #expect(queue.nextDue == at(50))
+    queue.runTimers(at(50))
+    #expect(queue.take() == "a")
+  }
+
   @Test mutating func `a key waits until every informer has seen what it wrote`() {
     var queue = Queue(informers: 2)
     queue.add("a")

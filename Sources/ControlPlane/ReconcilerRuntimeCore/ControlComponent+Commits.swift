@@ -33,6 +33,15 @@ extension ControlComponent {
     static let requestBytesMax = 1_572_864
     /// Plans in one step, so that renewals and answers are not kept waiting.
     static let plansPerStepMax = 64
+
+    /// Returns the pause after a plan that has looked at so many objects.
+    ///
+    /// Each pod of a large workload queues the workload's key, and each plan looks at all its pods.
+    /// A pause in proportion to that keeps the cost of such a key constant per second, and so
+    /// linear in the number of pods.
+    static func pause(afterVisiting objects: Int) -> Duration {
+      objects < 200 ? .zero : min(.microseconds(objects * 50), .seconds(1))
+    }
   }
 
   mutating func runPlans() {
@@ -70,12 +79,14 @@ extension ControlComponent {
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved, so that the plan changes it in place.
     context.index = hosted[index].viewIndex.take()
+    visitCount.with { $0 = 0 }
     let plan = reconcile(index, key, context: &context)
     hosted[index].viewIndex = context.index.take()
     hosted[index].tally.plans += 1
     if let question = plan.asks { ask(question, for: key, of: index) }
     if let errand = plan.errand { begin(errand, for: key, of: index) }
     var run = PlanRun(plan, context: context)
+    run.pause = Bounds.pause(afterVisiting: visitCount.with { $0 })
     if let awaited = plan.awaits, awaited > view.reached {
       run.isPlannedAgain = true
       for informer in hosted[index].informers where informers[informer].revision < awaited {
@@ -330,6 +341,7 @@ extension ControlComponent {
     if run.isPlannedAgain { hosted[index].queue.add(key) }
     hosted[index].queue.finish(
       key, run.hasFailed ? .failed : .done(lookAgain: run.lookAgain), needs: needs,
+      pause: run.pause,
       now: now.instant, random: &random)
   }
 

@@ -7,6 +7,29 @@ import ReconcilerKit
 /// Lists, watches, and the keys that follow from what they bring.
 extension ControlComponent {
   mutating func delivered(_ watch: StoreWatchID, _ delivery: StoreDelivery) {
+    let isElection = informerOfCollection[.candidates].map { informers[$0].watch == watch } == true
+    // A delivery without events may be the response to a progress request, so it is not merged.
+    if case .events(let revision, let events) = delivery, !events.isEmpty, !isElection, isStandby {
+      return held.hold(events, upTo: revision, of: watch)
+    }
+    applyHeldEvents()
+    apply(delivery, of: watch)
+  }
+
+  /// Whether a standby may hold events for longer. It applies them before it plans anything.
+  var mayHoldEvents: Bool {
+    held.isEmpty
+      || isStandby && !held.isFull && now.instant < held.releaseTime
+        && hosted.indices.allSatisfy { hosted[$0].isIdle(at: now.instant) }
+  }
+
+  mutating func applyHeldEvents() {
+    guard !held.isEmpty else { return }
+    held.releaseTime = now.instant + configuration.standbyDelay
+    for (watch, delivery) in held.release() { apply(delivery, of: watch) }
+  }
+
+  private mutating func apply(_ delivery: StoreDelivery, of watch: StoreWatchID) {
     guard let index = informers.firstIndex(where: { $0.watch == watch }) else { return }
     if case .compacted = delivery {
       note(

@@ -98,7 +98,10 @@ public struct ControlComponent: Core, Sendable {
   let configuration: Configuration
   var life = Life.fresh
   var view = ClusterView()
-  /// What the view's objects have alike.
+  /// The objects that the current plan has looked at.
+  let visitCount = Guarded(0)
+  var held = HeldEvents()
+  /// The subtrees that the view's objects share.
   var subtrees = SharedSubtrees.ofObjects
   /// The collections that reconcilers or admission read; `informers` has one for each, in order.
   /// Those of custom groups come last, and follow the definitions.
@@ -160,6 +163,7 @@ public struct ControlComponent: Core, Sendable {
         informers: sorted.indices.filter { read.contains(sorted[$0]) },
         informerCount: sorted.count)
     }
+    view.visitCount = visitCount
     for index in hosted.indices { hosted[index].registry.plantedBug = configuration.plantedBug }
   }
 
@@ -177,6 +181,7 @@ public struct ControlComponent: Core, Sendable {
       configuration.crashContext?.clear()
     }
     if life == .running {
+      if !mayHoldEvents { applyHeldEvents() }
       runTimers()
       runPlans()
       configuration.crashContext?.clear()
@@ -312,6 +317,7 @@ public struct ControlComponent: Core, Sendable {
       if hosted[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
     }
     if hosted.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
+    if !held.isEmpty { due.append(held.releaseTime) }
     if needsEventLease, let at = eventLease.nextDue { due.append(at) }
     if let wakeAt, wakeAt <= now.instant { self.wakeAt = nil }
     guard let earliest = due.min() else { return }

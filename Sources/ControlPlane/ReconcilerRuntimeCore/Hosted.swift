@@ -1,3 +1,4 @@
+import Base
 import Informers
 import Objects
 import ReconcilerKit
@@ -51,6 +52,11 @@ struct Hosted: Sendable {
 
   /// Whether a key may be planned now, with so many Txns under way at most.
   func mayPlan(commitsMax: Int) -> Bool { isActing && queue.depth > 0 && inFlight < commitsMax }
+
+  /// Whether no key is ready or due, and no write is in flight.
+  func isIdle(at now: Instant) -> Bool {
+    queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
+  }
 
   // Each step asks every reconciler these two. They work in place: a look from outside would copy
   // the whole value.

@@ -10,6 +10,8 @@ struct PlanRun: Sendable {
   private(set) var order: Plan.Order
   let lookAgain: Duration?
   var context: PlanContext
+  /// The minimum time between the end of this plan and the next one of its key.
+  var pause = Duration.zero
   var inFlight = 0
   var hasFailed = false
   /// The registry refused a step, and the reconciler is still to say so.

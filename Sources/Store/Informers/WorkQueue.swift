@@ -69,6 +69,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   private var entries: [Key: Entry] = [:]
   private var ready = Deque<Key>()
   private var timers = Heap<Timer>()
+  /// The ends of pauses. Each counts as one unmet need of its key.
+  private var pauses = Heap<Timer>()
   /// The unmet needs of each informer.
   private var waiting: [Heap<Waiting>]
   private var nextNumber: UInt64 = 0
@@ -132,13 +134,17 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   /// Completes a taken key. `needs` lists its writes that the informers have not yet seen.
+  /// The key is not taken again before `pause` has passed.
   public mutating func finish(
-    _ key: Key, _ outcome: Outcome, needs: [Need], now: Instant, random: inout PRNG
+    _ key: Key, _ outcome: Outcome, needs: [Need], pause: Duration = .zero, now: Instant,
+    random: inout PRNG
   ) {
     guard var entry = entries[key], entry.place == .planning else {
       preconditionFailure("a finished key was taken")
     }
-    entry.place = .settling(needs.count)
+    if pause > .zero { pauses.insert(Timer(due: now + pause, number: takeNumber(), key: key)) }
+    let unmet = needs.count + (pause > .zero ? 1 : 0)
+    entry.place = .settling(unmet)
     switch outcome {
     case .done(let lookAgain):
       entry.failures = 0
@@ -154,19 +160,23 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
       waiting[need.informer].insert(
         Waiting(revision: need.revision, number: takeNumber(), key: key))
     }
-    if needs.isEmpty { settled(key) }
+    if unmet == 0 { settled(key) }
   }
 
   /// An informer has seen everything up to `revision`.
   public mutating func advance(informer: Int, to revision: Int64) {
     while let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()
-      guard case .settling(let needs)? = entries[first.key]?.place else {
-        preconditionFailure("a key with needs is settling")
-      }
-      entries[first.key]?.place = .settling(needs - 1)
-      if needs == 1 { settled(first.key) }
+      meetNeed(of: first.key)
     }
+  }
+
+  private mutating func meetNeed(of key: Key) {
+    guard case .settling(let needs)? = entries[key]?.place else {
+      preconditionFailure("a key with needs is settling")
+    }
+    entries[key]?.place = .settling(needs - 1)
+    if needs == 1 { settled(key) }
   }
 
   private mutating func settled(_ key: Key) {
@@ -202,9 +212,16 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   /// The time of the next call of `runTimers`. It may be earlier than necessary.
-  public var nextDue: Instant? { timers.first?.due }
+  public var nextDue: Instant? {
+    guard let pause = pauses.first?.due else { return timers.first?.due }
+    return min(pause, timers.first?.due ?? pause)
+  }
 
   public mutating func runTimers(_ now: Instant) {
+    while let first = pauses.first, first.due <= now {
+      _ = pauses.popFirst()
+      meetNeed(of: first.key)
+    }
     while let first = timers.first, first.due <= now {
       _ = timers.popFirst()
       guard entries[first.key]?.timer == first.number else { continue }
@@ -218,6 +235,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries = [:]
     ready.removeAll()
     timers = Heap()
+    pauses = Heap()
     waiting = Array(repeating: Heap(), count: waiting.count)
   }
 }
