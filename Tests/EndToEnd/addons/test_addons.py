@@ -74,6 +74,7 @@ class AddOnCase(lab.Case):
 
 
 class Bundles(AddOnCase):
+    @lab.slow(25)
     def test_an_update_prunes_and_an_interrupted_removal_is_finished(self):
         self.addon("enable", "--set", "size=64Mi")
         (pod,) = self.cluster.call("GET", f"{NAMESPACE}/pods")["items"]

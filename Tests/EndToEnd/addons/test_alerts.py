@@ -115,6 +115,7 @@ class Alerts(lab.Case):
         now = query(SERVER, "time()")[0]
         self.until(lambda: query(SERVER, f'timestamp(ALERTS{{alertstate="firing"}}) > {now} + 2'))
 
+    @lab.slow(30)
     def test_an_alert_fires_once_and_resolves_once(self):
         paged = self.start_pager()
         self.apply_receivers()

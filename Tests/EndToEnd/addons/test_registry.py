@@ -153,6 +153,7 @@ class Registry(RegistryCase):
         self.assertEqual(node.ask("POST", "/collect").status, 403)
         self.assertRaises(OUTAGES, Repository(self.cluster, self.name, PULL_PORT).verify, image)
 
+    @lab.slow(20)
     def test_kills_lose_nothing_that_was_pushed(self):
         shared = os.urandom(1000)
         pushed, failures = [self.repository.push(shared, tag="latest")], []

@@ -78,6 +78,7 @@ class Case(lab.Case):
 
 
 class Claims(Case):
+    @lab.slow(25)
     def test_a_claim_is_full_at_its_size_outlives_its_pod_and_grows(self):
         self.create(claim("data", "1Gi"))
         # Reserved blocks count as written ones do.

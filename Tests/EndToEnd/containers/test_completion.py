@@ -45,6 +45,7 @@ class Completion(lab.Case):
         enter(f"{preamble}; printf '<%s>' ready END")
         return [enter(f"keelson {line} END{CONTROL_A}printf '<%s>' ")[1:] for line in lines]
 
+    @lab.slow(40)
     def test_in_every_shell(self):
         self.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}})
         for key in "shop/deep/one", "shop/deep/two", "shop/with space:x":

@@ -46,6 +46,7 @@ class StateFiles(lab.Case):
             self.wait_gone(name)
             lab.until(lambda folder=folder: not folder.exists(), f"the removal of {folder}")
 
+    @lab.slow(30)
     def test_pods_restart_with_their_data_after_damage_while_the_node_is_down(self):
         cases = {f"{file}-{kind}": ([file], DAMAGE[kind]) for file in FILES for kind in DAMAGE}
         cases["all"] = ([*FILES, "lock", "sandbox/attachment", "sandbox/result"], DAMAGE["other"])
@@ -66,6 +67,7 @@ class StateFiles(lab.Case):
         self.assertEqual(once["state"]["terminated"]["reason"], "ContainerStatusUnknown")
         self.remove(folders)
 
+    @lab.slow(25)
     def test_a_new_agent_adopts_running_pods_with_damaged_files(self):
         files = {os.path.basename(file): file
                  for file in (*FILES, "lock", "sandbox/attachment", "sandbox/result")}

@@ -75,6 +75,7 @@ class Commands(lab.Case):
             self.shell(f"touch /tmp/{version}")
             self.expect("cat /tmp/out", version)
 
+    @lab.slow(20)
     def test_a_background_job_of_exec_can_write_output(self):
         self.shell(f"({after('job-go', 'seq 50000 && echo done >/tmp/job')}) &")
         self.shell("touch /tmp/job-go")

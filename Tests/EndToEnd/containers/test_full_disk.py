@@ -58,6 +58,7 @@ class SmallDisk(test_claims.Case):
         self.wait_event("fits", "cannot reserve")
         self.assertEqual(image.stat().st_size, 16 * MIB)
 
+    @lab.slow(25)
     def test_a_claim_larger_than_the_disk_refuses_writes_only_while_it_is_full(self):
         self.use("large", "8Gi")
         with self.full():

@@ -90,6 +90,7 @@ class SeededKills(lab.Case):
     # A kill comes shortly after one of these appears in the pod's folder, or after its deletion.
     MARKS = ("desired", "sandbox", "orders", "run/init", "exits/init", "run/main", None, None)
 
+    @lab.slow(25)
     def test_a_pod_lives_its_life_beside_one_that_notices_nothing(self):
         self.create(lab.pod("bystander"))
         before = lab.status(self.wait("bystander"))["containerID"]

@@ -156,6 +156,7 @@ class KubeletAPI(AgentCase):
         self.assertEqual(status, 403)
         self.assertIn(f"user=system:serviceaccount:{self.namespace}:default, verb=get, resource=nodes", text)
 
+    @lab.slow(20)
     def test_each_subresource_allows_only_its_endpoints(self):
         log = f"/containerLogs/{self.namespace}/web/main"
         allowed = {"metrics": ["/metrics", "/metrics/cadvisor"], "stats": ["/stats/summary"], "log": ["/logs/"],

@@ -80,6 +80,7 @@ class OneNode(NodeCase):
             name, script, main={"volumeMounts": [{"name": "host", "mountPath": "/host"}]},
             volumes=[{"name": "host", "hostPath": {"path": str(self.diary.parent)}}], **spec)
 
+    @lab.slow(25)
     def test_a_full_disk_costs_unused_images_and_then_the_pod_that_writes_most(self):
         self.start(lab.pod("modest", OBEDIENT),
                    lab.pod("glutton", f"head -c {16 * MIB} /dev/zero >/all; {OBEDIENT}"))
@@ -221,6 +222,7 @@ class OneNode(NodeCase):
 class SilentNode(NodeCase):
     flags = ("--nodes", "2")
 
+    @lab.slow(15)
     def test_its_pods_are_replaced_and_stateful_ones_only_when_it_is_out_of_service(self):
         impatience = [{"key": "node.kubernetes.io/unreachable", "operator": "Exists",
                        "effect": "NoExecute", "tolerationSeconds": 0}]

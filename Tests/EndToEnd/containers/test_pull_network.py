@@ -272,6 +272,7 @@ class Node(lab.Case):
     output = test_images.Images.output
     wait_failure = test_images.Images.wait_failure
 
+    @lab.slow(20)
     def test_a_credential_provider_is_run_for_matching_images_and_cached(self):
         for name in "one", "two":
             self.registry.image(name, test_images.BUSYBOX, test_images.marked(name), moods="private")

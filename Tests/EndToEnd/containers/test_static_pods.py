@@ -22,6 +22,7 @@ class OfTheControlPlane(lab.Case):
     def is_sound(self):
         return self.cluster.keelson("status", check=False).returncode == 0
 
+    @lab.slow(25)
     def test_a_deleted_mirror_returns_and_killed_servers_come_back_unaided(self):
         first, pid = self.await_mirror("apiserver-1-n1"), self.cluster.pid("apiserver-1")
         self.assertIn("apiserver started", self.kubectl("logs", "-nkube-system", "apiserver-1-n1").stdout)

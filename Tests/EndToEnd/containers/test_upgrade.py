@@ -126,6 +126,7 @@ class InPlace(unittest.TestCase):
         self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
         self.keelson("status")
 
+    @lab.slow(15)
     def test_members_go_back_only_to_a_program_that_knows_their_users(self):
         self.install(lab.KEELSON)
         self.keelson("upgrade", "apply")
@@ -133,6 +134,7 @@ class InPlace(unittest.TestCase):
         self.keelson("upgrade", "rollback")
         self.assertEqual(self.programs()["members"], {self.program if OLD else f"{self.cluster.folder}/previous/keelson"})
 
+    @lab.slow(20)
     def test_no_write_times_out_while_members_are_replaced(self):
         def write(_):
             # An API server of the first release closes idle and new connections when it stops.
@@ -149,6 +151,7 @@ class InPlace(unittest.TestCase):
             arguments = file.read().split("\0")
         self.assertEqual(len(arguments[arguments.index("--endpoints") + 1].split(",")), 3)
 
+    @lab.slow(15)
     def test_an_agent_of_the_earlier_version_is_served_by_the_new_control_plane(self):
         agent, = [row["arguments"] for row in json.loads(self.read("run/processes.json"))["processes"] if row["name"] == "n1"]
         self.install(lab.KEELSON)
@@ -163,6 +166,7 @@ class InPlace(unittest.TestCase):
         self.kubectl("wait", "--for=condition=Complete", "job/once")
         self.assertEqual(self.kubectl("logs", "job/once"), "hello\n")
 
+    @lab.slow(25)
     def test_an_upgrade_waits_while_a_member_is_lost(self):
         # Binaries of equal size are compared byte by byte, which is too slow for every test.
         self.install(lab.KEELSON, padding=1)

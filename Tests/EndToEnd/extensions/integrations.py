@@ -16,6 +16,7 @@ class Servers(script_case.ScriptCase):
     def test_external_tokens_and_extension_servers_work_and_are_audited(self) -> None:
         self.run_script(HERE / "access.py", lab.KEELSON, KUBECTL, self.cluster, self.scratch, checks=11, timeout=180)
 
+    @lab.slow(110)
     def test_webhooks_see_each_write_once_and_can_refuse_it(self) -> None:
         self.up("--nodes=1")
         self.run_script(HERE / "webhooks.py", self.cluster, lab.KEELSON, self.scratch, checks=11)

@@ -104,6 +104,7 @@ class SingleHost(Case):
         self.assertEqual(host.run(f"{iptables} -S"), before[0])
         self.assertEqual({line for line in host.traces() - before[1] if "keelson" in line and "var/lib" not in line}, set())
 
+    @lab.slow(25)
     def test_docker(self):
         self.check_docker("iptables-nft")
 

@@ -95,6 +95,7 @@ class Joined(machines.Case):
             self.assertLess(took, 2)
             lab.until(lambda: victim.name in chosen()[1:], "the host to stand by")
 
+    @lab.slow(20)
     def test_an_api_server_goes_on_when_the_host_of_the_member_that_it_asks_vanishes(self):
         holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         # Its calls move to the next member of its list, and stay there.
@@ -104,6 +105,7 @@ class Joined(machines.Case):
         lab.until(holder.is_sound, holder.logs)
         self.check_loss(next(host for host in self.controls if host is not holder), self.hosts)
 
+    @lab.slow(20)
     def test_the_address_leaves_a_host_that_is_cut_off_from_the_other_members(self):
         holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         with machines.Writer(holder) as writer:
@@ -113,6 +115,7 @@ class Joined(machines.Case):
             writer.goes_on()
         self.assertNotIn(machines.API_ADDRESS, holder.run("ip address"))
 
+    @lab.slow(20)
     def test_no_request_fails_while_all_authorities_are_replaced(self):
         self.run_pod("talker", self.nodes[0], "echo hello; exec sleep 3600")
         second = self.controls[1]
@@ -138,6 +141,7 @@ class Joined(machines.Case):
         self.assertTrue(after.count("BEGIN") == 1 and after != before)
         self.nodes[0].run("keelson certs renew; keelson certs")
 
+    @lab.slow(20)
     def test_the_address_stays_while_its_host_waits_for_the_certificate_files(self):
         holder, = [host for host in self.controls if "holds the API virtual IP" in host.run("keelson status --local")]
         others = [host for host in self.controls if host is not holder]
@@ -180,6 +184,7 @@ class Joined(machines.Case):
         for words in "get /join-tokens/ --prefix", "put /cluster/hosts/x y", "get /nodes/c1/ --prefix":
             self.assertIn("permission denied", node.fails(f"keelson store {words}"))
 
+    @lab.slow(25)
     def test_a_host_that_cannot_join_is_told_why_and_the_cluster_hears_nothing_of_it(self):
         host = self.enterContext(Machine("late", 20))
         line = self.first.run("keelson token create").strip()
@@ -200,6 +205,7 @@ class Joined(machines.Case):
         self.assertIn("has expired", host.fails(line))
         self.assertNotIn("late", self.first.run("keelson hosts"))
 
+    @lab.slow(45)
     def test_reset_leaves_nothing_and_a_removed_host_gets_no_new_certificates(self):
         host = self.enterContext(Machine("guest", 21))
         clean = host.traces() - {"registries.yaml"}

@@ -50,6 +50,7 @@ class Recovery(machines.Case):
     def hosts(self):
         return self.control.run("keelson store get /cluster/hosts/ --prefix --keys-only").replace("/cluster/hosts/", "").split()
 
+    @lab.slow(25)
     def test_a_token_replaces_a_node_only_if_it_was_created_for_that(self):
         join = self.control.run("keelson token create").strip()
         self.node.run(f"{join}; keelson down; rm -r {DIRECTORY}/*")
@@ -73,6 +74,7 @@ class Recovery(machines.Case):
         self.assertIn(f"is on n1: {volume}.", self.control.run("keelson hosts remove n1 --force 2>&1"))
         self.assertIn('no host named "n1"', self.control.run("keelson token create --replace n1 2>&1"))
 
+    @lab.slow(40)
     def test_reset_keeps_volumes_unless_it_purges(self):
         self.join_and_write()
         said = self.node.run("keelson reset")
@@ -86,6 +88,7 @@ class Recovery(machines.Case):
         self.assertIn("data deleted", self.node.run("keelson reset; keelson reset --purge"))
         self.assertEqual(list(self.node.disk.glob("*/*/*")), [])
 
+    @lab.slow(35)
     def test_after_a_restore_newer_hosts_return_and_removed_hosts_do_not(self):
         early, late, second = (self.enterContext(Machine(name, number))
                                for number, name in enumerate(["early", "late", "c2"], 3))
@@ -111,6 +114,7 @@ class Recovery(machines.Case):
         self.start_pod("second")
         self.assertEqual(self.output("second"), ["first", "second"])
 
+    @lab.slow(20)
     def test_a_host_that_is_off_during_a_restore_keeps_its_name_and_pod_range(self):
         other = self.enterContext(Machine("n2", 3))
         self.control.run("keelson store snapshot save /backup.db")
@@ -124,6 +128,7 @@ class Recovery(machines.Case):
         self.assertIn("registered this host again", self.node.run("keelson up"))
         self.assertEqual(self.hosts(), ["c1", "n1", "n2"])
 
+    @lab.slow(30)
     def test_a_backup_taken_during_provisioning_does_not_delete_the_volume(self):
         def has_order():
             return self.control.run("keelson store get /nodes/n1/desired/volumes/ --prefix").strip()
@@ -145,6 +150,7 @@ class Recovery(machines.Case):
         lab.until(lambda: not has_order(), self.node.logs)
         self.assertEqual(self.node.run(f"cat {DIRECTORY}/nodes/n1/volumes/*/files/data/file"), "first\n")
 
+    @lab.slow(15)
     def test_an_existing_host_starts_on_a_full_disk(self):
         self.node.join(self.control)
         for host in self.node, self.control:

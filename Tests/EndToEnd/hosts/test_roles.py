@@ -58,6 +58,7 @@ class Apart(machines.Case):
             "curl", "--data", "{}", "--cacert", f"{pki}/node-ca.crt", "--cert", f"{pki}/hosts/client.crt",
             "--key", f"{pki}/hosts/client.key", f"https://{self.first.address}:6444/v1/leave").stdout)
 
+    @lab.slow(20)
     def test_one_authority_and_static_pods_serve_several_hosts(self):
         self.first.run("keelson init --pki simple --static-pods --overlay vxlan")
         self.assertIn("add the node role to --roles", self.store.fails(self.first.run("keelson token create --roles control-plane")))

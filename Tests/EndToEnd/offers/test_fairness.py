@@ -66,6 +66,7 @@ class Fairness(OffersCase):
             return requested(running, "cpu") > 0.97 * allocatable(node, "cpu")
         lab.until(is_full, f"a full {node}")
 
+    @lab.slow(20)
     def test_dominant_shares_are_equal_and_nothing_is_given_twice(self):
         ledger = PodLedger()
         for node in NODES:

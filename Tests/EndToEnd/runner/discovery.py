@@ -35,6 +35,7 @@ class Suite:
     isolate: bool = False
     only: Sequence[str] = ("",)
     exclusive: Sequence[str] = ()
+    shared: Sequence[str] = ()
     slow: dict[str, int] = field(default_factory=dict)
     needs: str = ""
 
@@ -79,7 +80,9 @@ class Test:
     def is_exclusive(self) -> bool:
         """Whether no other suite may run at the same time. The tests of a slice may assert timing.
         Longer ones would take hours in sequence, so they must tolerate a busy machine."""
-        return 0 < self.slow_seconds <= SLICE_SECONDS or any(part in self.local_name for part in self.suite.exclusive)
+        is_listed, is_shared = (any(part in self.local_name for part in parts)
+                                for parts in (self.suite.exclusive, self.suite.shared))
+        return 0 < self.slow_seconds <= SLICE_SECONDS or is_listed and not is_shared
 
 
 def listing(suite: Suite, *arguments: str) -> list[str]:
@@ -91,7 +94,7 @@ def listing(suite: Suite, *arguments: str) -> list[str]:
 
 def checked(suite: Suite, tests: list[Test]) -> list[Test]:
     """Returns the tests that the suite runs, unless its settings name a test that does not exist."""
-    for part in [*suite.only, *suite.exclusive, *suite.slow]:
+    for part in [*suite.only, *suite.exclusive, *suite.shared, *suite.slow]:
         if not any(part in test.local_name for test in tests):
             raise DiscoveryError(f"{suite.name} has no test {part}")
     return [test for test in tests if any(part in test.local_name for part in suite.only)]

@@ -161,6 +161,7 @@ class NodeReports(Case):
         self.sync()
         self.sync()
 
+    @lab.slow(30)
     def test_generated_reports_crash_nothing_and_leave_readable_objects(self):
         self.register("fuzz", node_report())
         self.workload("Deployment", "web", nodeName="fuzz")

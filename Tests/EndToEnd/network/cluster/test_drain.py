@@ -182,6 +182,7 @@ class Drain(lab.Case):
         afterwards.callback(self.cluster.keelson, "node", "resume", "--dir", folder)
         self.cluster.keelson("node", "shutdown", "--dir", folder)
 
+    @lab.slow(20)
     def test_a_frozen_proxy_holds_the_signal_back_up_to_the_bound(self):
         self.create(server("last", nodeName="n2"))
         self.wait("last")

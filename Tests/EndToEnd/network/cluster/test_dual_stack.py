@@ -79,6 +79,7 @@ class Pairs:
                 with self.subTest(f"{client.address} by {entry} to {far}"):
                     client.reach(self.endpoints[far], at)
 
+    @lab.slow(25)
     def test_a_host_port_is_reached_from_everywhere(self):
         for near, far in itertools.product(NODES, NODES):
             for client in self.nodes[near], self.pods[near], self.endpoints[near]:
@@ -235,6 +236,7 @@ class VXLAN(Pairs, lab.Case):
 class Conversion(lab.Case):
     flags, own_host = ("--nodes", "2"), True
 
+    @lab.slow(15)
     def test_a_cluster_gains_ipv6(self):
         (four,) = self.create(service("server"))["spec"]["clusterIPs"]
         self.create(pod("server", "n2"))

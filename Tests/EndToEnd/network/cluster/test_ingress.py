@@ -333,6 +333,7 @@ class Ingresses(lab.Case):
         lab.until(lambda: self.pid() != pid, "another haproxy")
         self.await_answer("b", "lasting.test")
 
+    @lab.slow(30)
     def test_kept_alive_connections_lose_no_request_while_an_ingress_changes(self):
         self.ingress("busy", rule("busy.test", "d"))
         tunnel = self.enterContext(HOST.socket(TCP))

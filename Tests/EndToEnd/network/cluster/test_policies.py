@@ -66,6 +66,7 @@ class TruthTable(Scene):
         if lab.WHOLE:
             self.assertLess(max(times), 1)
 
+    @lab.slow(25)
     def test_a_block_opens_only_its_own_family(self):
         for family, cidr in (V4, "0.0.0.0/0"), (V6, "::/0"):
             self.enforce([("x", spec("Ingress", {"from": [block(cidr)]}))])

@@ -80,6 +80,7 @@ class Outages(ServiceCase):
         self.assertEqual([client.answered for client in clients], [{node} for node in self.NODES])
         self.assertEqual(self.pod_versions(), versions)
 
+    @lab.slow(25)
     def test_no_request_fails_after_the_store_stalls(self):
         leases = self.heartbeats()
         for _ in range(RUNS):
@@ -90,6 +91,7 @@ class Outages(ServiceCase):
                 self.continue_for(STALL_SECONDS)
             self.assertEqual(self.heartbeats(), leases)
 
+    @lab.slow(30)
     def test_no_request_fails_after_a_partition_between_nodes_and_store(self):
         endpoints = ",".join(self.agent_flag(node, "--endpoints") for node in self.NODES)
         ports = ", ".join(set(re.findall(r":(\d+)", endpoints)))
@@ -115,6 +117,7 @@ class Limits(ServiceCase):
         port = self.get("n1", "nodes")["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
         return {"apiserver-1": ("127.0.0.1", self.cluster.port), "n1": (self.places["n1"].address, port)}
 
+    @lab.slow(35)
     def test_a_full_store_is_reported_keeps_services_up_and_recovers(self):
         lab.until(lambda: not self.create_config_map(500_000), "the store to fill")
         status = self.status()

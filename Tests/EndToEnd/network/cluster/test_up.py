@@ -108,6 +108,7 @@ class EmptyHost(unittest.TestCase):
     def setUp(self):
         self.enterContext(lab.another_host())
 
+    @lab.slow(25)
     def test_a_released_folder_gets_the_network_and_keeps_its_nodes(self):
         cluster = lab.Cluster("--nodes", "2")
         shutil.unpack_archive(RELEASED, cluster.folder)
@@ -122,6 +123,7 @@ class EmptyHost(unittest.TestCase):
             with socket.create_connection(("10.243.0.1", cluster.port)) as plain:
                 cluster.tls.wrap_socket(plain, server_hostname="10.243.0.1").close()
 
+    @lab.slow(25)
     def test_all_is_made_again_after_a_reboot_as_the_folder_remembers_it(self):
         resolver = Path(lab.SCRATCH, "loopback-resolv.conf")
         resolver.write_text("nameserver 127.0.0.53\n")
