@@ -9,6 +9,7 @@ import NodeAgent
 public enum Keelson {
   public static func main() {
     Machine.boundHeap()
+    Machine.speedUpChecksums()
     Machine.exit(run(arguments: ProcessArguments.texts))
   }
 

@@ -25,7 +25,6 @@ public struct Verification: Sendable {
 
   /// Checks the data directory `path`. Blocks.
   public init(_ path: String, _ values: FlagValues) {
-    Machine.speedUpChecksums()
     do throws(StartError) {
       guard !Files.exists(path + "/member/snap") else { throw .directoryOfEtcd(path) }
       guard ["member", "peers", "checkpoint"].contains(where: { Files.exists("\(path)/\($0)") })

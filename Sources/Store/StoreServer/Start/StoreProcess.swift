@@ -22,7 +22,6 @@ public enum StoreProcess {
     // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
     // New pages for them were three quarters of a list's cost.
     Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
-    Machine.speedUpChecksums()
     do {
       if case .exit(let code) = try serve(configuration, livenessSignal) { return code }
       try restart(with: arguments)
