@@ -175,6 +175,15 @@ let table = [
       "NodeNetworkCore", "NodeAgentCore",
     ]),
 
+  Row(
+    "ControllerRuntimeCore", "AddOns", .pure,
+    ["Base", "JSON", "Informers", "Objects", "KubeClientCore", "ReconcilerKit"]),
+  Row(
+    "ControllerRuntime", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "EventLoop", "KubeClientCore", "KubeClient", "ReconcilerKit",
+      "ControllerRuntimeCore",
+    ]),
   Row("PromQL", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row(
     "MonitoringCore", "AddOns", .pure,
@@ -189,7 +198,7 @@ let table = [
     "DeliveryCore", "AddOns", .pure,
     [
       "Base", "JSON", "HTTP", "Regex", "Objects", "NetworkModel", "KubeClientCore",
-      "ImageStoreCore",
+      "ImageStoreCore", "ReconcilerKit", "ControllerRuntimeCore",
     ]),
   Row(
     "Delivery", "AddOns", .shell,
@@ -204,12 +213,14 @@ let table = [
       "Base", "Linux", "JSON", "HTTP", "Transport", "KubeClientCore", "KubeClient", "DeliveryCore",
       "Delivery", "DockerCore",
     ]),
-  Row("MesosCore", "AddOns", .pure, ["Base", "JSON", "HTTP", "Objects", "KubeClientCore"]),
+  Row(
+    "MesosCore", "AddOns", .pure,
+    ["Base", "JSON", "HTTP", "Objects", "KubeClientCore", "ReconcilerKit", "ControllerRuntimeCore"]),
   Row(
     "Mesos", "AddOns", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "KubeClientCore", "KubeClient",
-      "MesosCore",
+      "MesosCore", "ControllerRuntime",
     ]),
   Row(
     "Dashboard", "AddOns", .shell,
@@ -219,7 +230,10 @@ let table = [
     ], excluded: ["Assets/Web", "Assets/generate.py"]),
   Row(
     "AddOnBundles", "AddOns", .pure,
-    ["Base", "JSON", "KubeClientCore", "ImageStoreCore", "DeliveryCore", "MesosCore"]),
+    [
+      "Base", "JSON", "KubeClientCore", "ImageStoreCore", "DeliveryCore", "MesosCore",
+      "ControllerRuntimeCore",
+    ]),
 
   Row(
     "CommandKit", "Cluster", .shell,
@@ -248,7 +262,7 @@ let table = [
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
-      "Daemons", "ClusterCore", "KeelsonReconcilerCore",
+      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore",
     ]),
 
   Row(
@@ -256,7 +270,8 @@ let table = [
     [
       "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
       "StoreClientCore", "Objects", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
-      "ReconcilerRuntimeCore", "NodeAgentCore", "ClusterCore",
+      "ReconcilerRuntimeCore", "NodeAgentCore", "ClusterCore", "Schemas", "NetworkModel",
+      "KubeClientCore", "ControllerRuntimeCore", "DeliveryCore",
     ]),
 
   Row("Manual", "Programs", .pure, [], excluded: ["Pages", "generate.py"]),
@@ -275,7 +290,7 @@ let table = [
       "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
-      "KeelsonReconciler", "KVStore",
+      "KeelsonReconciler", "KVStore", "ControllerRuntime",
     ]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -320,6 +335,7 @@ let tests: [String: [String]] = [
   "CLICoreTests": [],
   "ClusterCoreTests": ["Crypto"],
   "ConformanceTests": ["APIServer", "NodeAgent"],
+  "ControllerRuntimeCoreTests": [],
   "CryptoTests": ["Linux"],
   "DNSTests": [],
   "DeflateTests": [],
@@ -434,6 +450,7 @@ let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
   "DeliveryCore", "Delivery", "MesosCore", "Mesos", "StoreCommands", "Manual", "CLICore", "CLI",
+  "ControllerRuntimeCore", "ControllerRuntime",
 ]
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
@@ -474,6 +491,12 @@ let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeNetworkCor
 
 /// A release has Swift's libraries in it. With `KEELSON_STATIC=1` it has those of the host too.
 let linkage = Context.environment["KEELSON_STATIC"] == "1" ? "-static-executable" : "-static-stdlib"
+
+/// Redirects reference counting to `CLinux/ReferenceCounts.c`.
+let countingWrappers = [
+  "retain", "release", "retain_n", "release_n", "bridgeObjectRetain", "bridgeObjectRelease",
+]
+.flatMap { ["-Xlinker", "--wrap=swift_\($0)"] }
 
 // MARK: - Targets
 
@@ -523,7 +546,7 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
       linkerSettings: [
         // Conversions of floating point numbers call it in debug; nothing else may bring it in.
         .linkedLibrary("m"),
-        .unsafeFlags([linkage], .when(configuration: .release)),
+        .unsafeFlags([linkage] + countingWrappers, .when(configuration: .release)),
         // The supervisors' template binds the libraries' functions once, for all of its copies.
         .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"]),
       ])

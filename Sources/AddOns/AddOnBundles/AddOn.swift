@@ -1,3 +1,4 @@
+public import ControllerRuntimeCore
 public import KubeClientCore
 
 /// An optional part of a cluster, which `keelson addon` enables and disables.

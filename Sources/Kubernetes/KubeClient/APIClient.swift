@@ -12,7 +12,7 @@ public import Transport
 /// Certificates that the kubeconfig names as files are read again when they are renewed.
 public struct APIClient: Sendable {
   let route: APIRoute
-  let loop: EventLoop
+  public let loop: EventLoop
 
   /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
   public init(kubeconfig path: String, context name: String? = nil, loop: EventLoop)
@@ -95,7 +95,7 @@ public struct APIClient: Sendable {
     }
   }
 
-  func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
+  public func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
     do {
       let answer = try await send("GET", question.path, timeout: question.timeout)
       let status = Int(answer.status.rawValue)

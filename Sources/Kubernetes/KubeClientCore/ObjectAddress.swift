@@ -65,7 +65,9 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   public var plural: String {
     let singular = kind.lowercased()
     if singular == "endpoints" { return singular }
-    if singular.hasSuffix("y") { return singular.dropLast() + "ies" }
+    if singular.hasSuffix("y"), !["ay", "ey", "oy", "uy"].contains(where: singular.hasSuffix) {
+      return singular.dropLast() + "ies"
+    }
     return singular + (singular.hasSuffix("s") ? "es" : "s")
   }
 }

@@ -1,6 +1,8 @@
 import Base
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
+import ReconcilerKit
 
 @testable import DeliveryCore
 
@@ -76,7 +78,14 @@ struct PipelineWorld {
     merge(fields, into: name, of: collection)
     for _ in 0..<1000 {
       var controller = PipelineController()
-      let plans = controller.decide(cache, now: WallTime(milliseconds: 0)).plans
+      var plans: [String: [APIWrite]] = [:]
+      for object in collections.flatMap({ cache.view.objects($0.storeKind) }) {
+        for key in controller.keys(old: nil, new: object, in: cache) {
+          plans.merge(controller.reconcile(key, in: cache, now: WallTime(milliseconds: 0)).plans) {
+            $1
+          }
+        }
+      }
       if plans.values.allSatisfy(\.isEmpty) { return }
       for (_, plan) in plans.sorted(by: { $0.key < $1.key }) {
         let count = (kills?.next()).map { Int($0 % 4) } ?? plan.count

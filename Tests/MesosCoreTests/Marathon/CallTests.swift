@@ -1,4 +1,5 @@
 import Base
+import ControllerRuntimeCore
 import HTTP
 import JSON
 import KubeClientCore

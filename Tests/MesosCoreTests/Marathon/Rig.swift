@@ -1,7 +1,9 @@
 import Base
+import ControllerRuntimeCore
 import HTTP
 import JSON
 import KubeClientCore
+import ReconcilerKit
 import Testing
 
 @testable import MesosCore
@@ -38,7 +40,8 @@ struct Rig {
 
   /// Returns the ids of the apps for which the controller writes now.
   mutating func writtenApps() -> [String] {
-    marathon.decide(cache, now: now).plans.keys.filter { $0.hasPrefix("/") }.sorted()
+    marathon.reconcile(.everything, in: cache, now: now).plans.keys.filter { $0.hasPrefix("/") }
+      .sorted()
   }
 }
 

@@ -1,6 +1,8 @@
 import Base
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
+import ReconcilerKit
 
 @testable import MesosCore
 
@@ -60,7 +62,7 @@ struct MasterRig {
   }
 
   mutating func decide() -> ControllerStep {
-    let step = master.decide(cache, now: now)
+    let step = master.reconcile(.everything, in: cache, now: now)
     for effect in master.takeEffects() {
       switch effect {
       case .respond(_, let status, _): statuses.append(status)

@@ -1,6 +1,8 @@
 import Base
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
+import ReconcilerKit
 import Testing
 
 @testable import MesosCore
@@ -68,7 +70,8 @@ import Testing
   @Test mutating func `a pod that the API refuses is an error of the task`() throws {
     rig.call("ACCEPT", rig.acceptance)
     let subjects = rig.decide().plans.keys
-    rig.master.planEnded(for: try #require(subjects.first), failure: .init("quota", status: 403))
+    rig.master.planEnded(
+      for: try #require(subjects.first), of: .everything, failure: .init("quota", status: 403))
     rig.settle()
     #expect(rig.states == ["TASK_ERROR"])
     #expect(rig.pods(in: "mesos").isEmpty)

@@ -1,6 +1,9 @@
 public import Base
+public import ControllerRuntimeCore
 import JSON
 public import KubeClientCore
+public import Objects
+public import ReconcilerKit
 
 /// Watches each pipeline's repository, and leads its releases through their stages.
 public struct PipelineController: Controller, Sendable {
@@ -8,34 +11,67 @@ public struct PipelineController: Controller, Sendable {
     Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,
     .rollouts.optional,
   ]
-  /// The API has refused the last plan for these objects, by their paths.
-  private var refusals: [String: String] = [:]
+  /// The reasons why the API rejected the last plans, by their objects' paths.
+  private var refusals: [WorkKey: [String: String]] = [:]
 
   public init() {}
 
-  public mutating func planEnded(for subject: String, failure: APIFailure?) {
-    refusals[subject] = [400, 403, 422].contains(failure?.status) ? failure?.description : nil
+  /// A key is that of a pipeline, or of a release that no pipeline has processed yet.
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    let (pipelines, releases) = (Pipeline.collection.storeKind, Release.collection.storeKind)
+    if key.kind == pipelines {
+      let unprocessed = cache.view.objects(releases, in: key.namespace).filter {
+        $0.json["status"] == nil
+      }
+      return [.object(key)] + unprocessed.map { .key($0.key) }
+    }
+    if key.kind == .configMap {
+      return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
+    }
+    return cache.view.objects(pipelines, in: key.namespace).map { .key($0.key) }
+      + (key.kind == releases ? [.object(key)] : [])
   }
 
-  public mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep {
-    var step = ControllerStep()
-    let published = cache.object(of: .toolboxes, named: Toolbox.address.name)
-    guard let toolbox = published.flatMap(Toolbox.init) else { return step }
-    for object in cache.objects(of: Pipeline.collection) where !object.isBeingDeleted {
-      let view = PipelineView(pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
-      decide(view, into: &step)
+  public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
+    if let failure, [400, 403, 422].contains(failure.status) {
+      refusals[key, default: [:]][subject] = failure.description
+    } else {
+      refusals[key]?[subject] = nil
     }
-    for object in cache.objects(of: Release.collection) where object.at("status").isNull {
+  }
+
+  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+    -> ControllerStep
+  {
+    var step = ControllerStep()
+    defer {
+      let kept = (refusals[key] ?? [:]).filter { step.plans[$0.key] != nil }
+      refusals[key] = kept.isEmpty ? nil : kept
+    }
+    let published = cache.object(of: .toolboxes, named: Toolbox.address.name)
+    guard case .key(.object(let place)) = key, let stored = cache.view[place],
+      !stored.meta.isBeingDeleted,
+      let toolbox = published.flatMap(Toolbox.init)
+    else { return step }
+    let object = JSONValue.object(stored.json)
+    if place.kind == Pipeline.collection.storeKind {
+      let view = PipelineView(pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
+      decide(view, refusals: refusals[key] ?? [:], into: &step)
+    } else if object.at("status").isNull {
       var orphan = Release(object)
-      guard step.plans[orphan.address.path] == nil else { continue }
+      let pipeline = cache.object(
+        of: Pipeline.collection, named: orphan.pipelineName, in: place.namespace)
+      guard pipeline?.isBeingDeleted != false else { return step }
       orphan.status.message = "Pipeline \(orphan.pipelineName) not found in this namespace"
       step.plans[orphan.address.path] = orphan.statusWrites
     }
-    refusals = refusals.filter { step.plans[$0.key] != nil }
     return step
   }
 
-  private func decide(_ view: PipelineView, into step: inout ControllerStep) {
+  private func decide(
+    _ view: PipelineView, refusals: [String: String], into step: inout ControllerStep
+  ) {
     let pipeline = view.pipeline
     let releases = pipeline.releases(
       among: view.cache.objects(of: Release.collection, in: pipeline.namespace))

@@ -1,4 +1,5 @@
 import Base
+import ControllerRuntime
 public import EventLoop
 import HTTP
 import JSON

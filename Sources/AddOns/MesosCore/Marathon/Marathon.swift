@@ -1,6 +1,8 @@
 public import Base
+public import ControllerRuntimeCore
 import HTTP
 public import KubeClientCore
+public import ReconcilerKit
 
 /// Marathon's v2 API over the objects of one namespace.
 ///
@@ -20,7 +22,9 @@ public struct Marathon: Controller {
   /// `defaultImage` fetches artifacts, and runs an app that names no image.
   public init(defaultImage: String) { view = ClusterView(defaultImage: defaultImage) }
 
-  public mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep {
+  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+    -> ControllerStep
+  {
     view.observe(cache)
     return view.reconcile()
   }

@@ -1,6 +1,7 @@
 import AddOnBundles
 import Base
 import CommandKit
+import ControllerRuntimeCore
 import JSON
 public import KubeClient
 public import KubeClientCore

@@ -1,6 +1,7 @@
 import AddOnBundles
 import Base
 import CommandKit
+import ControllerRuntime
 import Daemons
 import Delivery
 import DeliveryCore

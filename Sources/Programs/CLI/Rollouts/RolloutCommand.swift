@@ -1,5 +1,6 @@
 import Base
 import CommandKit
+import ControllerRuntime
 import Daemons
 import DeliveryCore
 import KubeClient

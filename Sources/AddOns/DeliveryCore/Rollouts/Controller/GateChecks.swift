@@ -1,7 +1,9 @@
 import Base
+import ControllerRuntimeCore
 import HTTP
 import JSON
 import KubeClientCore
+import Objects
 
 /// The queries and Jobs that one Rollout's gates need now, and the outcomes that have come.
 struct GateChecks {
@@ -23,9 +25,7 @@ struct GateChecks {
 
   init(for pair: RolloutPair, in cache: ObjectCache, replies: Replies, now: WallTime) {
     rollout = pair.rollout
-    spareJobs = cache.objects(of: .gateJobs, in: pair.rollout.namespace).filter {
-      $0.controllerUID == pair.rollout.uid
-    }
+    spareJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
     defer { removeSpareJobs(during: pair.progress?.attempt) }
     guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
     else { return }
@@ -76,16 +76,17 @@ struct GateChecks {
   }
 
   private static func outcome(of job: JSONValue) -> Measurement? {
-    if job.condition("Complete")["status"] == "True" { return .good("job/\(job.name) completed") }
-    let failed = job.condition("Failed")
-    guard failed["status"] == "True" else { return nil }
-    return .bad("\(failed["reason"]?.string ?? "Failed"); run 'kubectl logs job/\(job.name)'")
+    let conditions = BatchV1.Job(value: job).status.conditions
+    if conditions.isTrue("Complete") { return .good("job/\(job.name) completed") }
+    guard let failed = conditions["Failed"], failed.status == "True" else { return nil }
+    return .bad(
+      "\(failed.reason.isEmpty ? "Failed" : failed.reason); run 'kubectl logs job/\(job.name)'")
   }
 
   /// A Job that has ended stays for its log until the next attempt.
   private mutating func removeSpareJobs(during attempt: Attempt?) {
     for job in spareJobs where !job.isBeingDeleted {
-      let label = job["metadata"]?["labels"]?[Self.attemptLabel]?.string
+      let label = job.label(Self.attemptLabel)
       guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
         continue
       }

@@ -1,6 +1,9 @@
 public import Base
+public import ControllerRuntimeCore
 import JSON
 public import KubeClientCore
+public import Objects
+public import ReconcilerKit
 
 /// Takes Rollouts and annotated Deployments through their strategies.
 ///
@@ -8,84 +11,126 @@ public import KubeClientCore
 ///
 /// Each is written only when the one before it is stored. So a version has the weight 0 before it
 /// gets its first pod, and again before it loses its last.
-public struct RolloutController: Controller {
+///
+/// A Rollout and its Deployment share the Deployment's key. A Service has its own key, because it
+/// may select the pods of several rollouts.
+public struct RolloutController: Controller, Sendable {
   public let collections = FollowedCollection.ofRollouts
-  private var replies = Replies()
+  private var replies: [WorkKey: Replies] = [:]
 
   public init() {}
 
-  public mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep {
-    let pairs = RolloutPair.all(in: cache)
-    let weights = ServiceWeights(for: pairs, in: cache)
-    var step = ControllerStep()
-    step.plans = weights.plans
-    for deployment in cache.objects(of: .deployments) {
-      step.plans["pairing of \(deployment.uid)"] = RolloutPair.pairing(of: deployment, in: cache)
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    func pairKey(_ name: String) -> WorkKey {
+      .object(FollowedCollection.deployments.key(of: name, in: key.namespace))
     }
-    for pair in pairs {
-      let checks = GateChecks(for: pair, in: cache, replies: replies, now: now)
-      plan(pair, checks, weights, now: now, into: &step)
+    let versions = [old, new].compactMap(\.self)
+    if key.kind == .service {
+      let rollouts = cache.view.objects(FollowedCollection.rollouts.storeKind, in: key.namespace)
+      return [.object(key)] + rollouts.filter(RolloutPair.isUnderWay).map { pairKey($0.meta.name) }
+        + versions.flatMap { RolloutPair.names(behind: $0, in: cache) }.map(pairKey)
+    }
+    let isDependent = key.kind == .replicaSet || key.kind == .job
+    let names = isDependent ? versions.compactMap(\.meta.controller?.name) : [key.name]
+    // The labels of a removed ReplicaSet are no longer in the cache.
+    let sets =
+      names.flatMap { RolloutPair.sets(ofDeployment: $0, in: key.namespace, cache) }
+      + versions.filter { _ in key.kind == .replicaSet || key.kind == .deployment }
+    return names.map(pairKey)
+      + RolloutPair.services(selecting: sets, in: cache).map { .key($0.key) }
+  }
+
+  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+    -> ControllerStep
+  {
+    guard case .key(.object(let object)) = key else { return ControllerStep() }
+    var step = ControllerStep()
+    if object.kind == .service {
+      step.plans = ServiceWeights(of: [cache.view[object]].compactMap(\.self), in: cache).plans
+    } else {
+      step = reconcile(pairAt: object, in: cache, now: now)
     }
     step.plans = step.plans.filter { !$0.value.isEmpty }
-    replies.keep(for: step)
-    step.questions.removeAll { replies.answers[$0] != nil }
+    replies[key] = replies[key]?.kept(for: step)
+    step.questions.removeAll { replies[key]?.answers[$0] != nil }
     return step
   }
 
-  private func plan(
-    _ pair: RolloutPair, _ checks: GateChecks, _ weights: ServiceWeights, now: WallTime,
-    into step: inout ControllerStep
-  ) {
-    let (uid, path) = (pair.rollout.uid, "\(pair.rollout.namespace)/\(pair.rollout.name)")
-    // With the generation in its subject, a mended spec inherits neither a refusal nor a pause.
-    let (spec, steering) = ("spec \(pair.rollout.generation) of \(path)", "steering of \(path)")
-    let services = weights.awaited[uid] ?? []
+  private func reconcile(pairAt key: ObjectKey, in cache: ObjectCache, now: WallTime)
+    -> ControllerStep
+  {
+    var step = ControllerStep()
+    let rolloutPath = FollowedCollection.rollouts.address(of: key.name, in: key.namespace).path
+    let deploymentPath = FollowedCollection.deployments.address(of: key.name, in: key.namespace)
+      .path
+    if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
+      step.plans[rolloutPath] = RolloutPair.pairing(of: deployment, in: cache)
+    }
+    guard let pair = RolloutPair(named: key.name, in: key.namespace, cache) else { return step }
+    let replies = replies[.object(key)] ?? Replies()
+    let weights = ServiceWeights(for: pair, in: cache)
+    let services = weights.awaited[pair.rollout.uid] ?? []
+    let obstacle = weights.obstacles[pair.rollout.uid]
+    // With the generation in its subject, a corrected spec inherits no rejection and no backoff.
+    let spec = "\(deploymentPath)#\(pair.rollout.generation)"
     step.plans[spec] = pair.deploymentUpdate
-    if services.isEmpty, weights.obstacles[uid] == nil { step.plans[steering] = pair.steering }
+    if services.isEmpty, obstacle == nil { step.plans[deploymentPath] = pair.steering }
+    let checks = GateChecks(for: pair, in: cache, replies: replies, now: now)
     step.plans.merge(checks.plans, uniquingKeysWith: +)
-    step.questions += checks.questions
+    step.questions = checks.questions
 
-    let refusal = ([spec, steering] + services).compactMap { replies.refusals[$0] }.first
+    let refusals =
+      [replies.refusals[spec], replies.refusals[deploymentPath]]
+      + services.map { self.replies[.object($0)]?.refusals.values.first }
+    // A rejected write to a Service changes no object, so nothing else would queue this key.
+    if !services.isEmpty { step.wake(at: now.adding(seconds: 1)) }
     let update = StatusUpdate(
       of: pair, measurements: checks.measurements,
-      obstacle: pair.obstacle ?? weights.obstacles[uid] ?? refusal, now: now)
-    step.plans["status of \(path)"] = update.writes
+      obstacle: pair.obstacle ?? obstacle ?? refusals.compactMap(\.self).first, now: now)
+    step.plans[rolloutPath + "/status"] = update.writes
     for time in update.deadlines { step.wake(at: time) }
+    return step
   }
 
   public mutating func take(
-    _ answer: Result<Bytes, APIFailure>, to question: APIQuery, now: WallTime
+    _ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey
   ) {
-    replies.answers[question] = answer
+    replies[key, default: Replies()].answers[query] = response
   }
 
-  public mutating func planEnded(for subject: String, failure: APIFailure?) {
-    // The API answers 500 to an apply with a misspelled field. Other failures pass by themselves.
+  public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
+    // An apply with an unknown field gets status 500 and no reason. Other failures are transient.
     let isMisspelled = failure?.description.contains("failed to create typed patch") == true
-    let isRefusal = isMisspelled || [400, 403, 422].contains(failure?.status)
-    replies.refusals[subject] = isRefusal ? failure?.description : nil
+    if let failure, isMisspelled || [400, 403, 422].contains(failure.status) {
+      replies[key, default: Replies()].refusals[subject] = failure.description
+    } else {
+      replies[key]?.refusals[subject] = nil
+    }
   }
 
   /// Returns the writes that undo all that the controller has done to the user's objects. A
-  /// rollout under way then ends as a rolling update, unless it was being taken back.
+  /// rollout under way then ends as a rolling update, unless it was being rolled back.
   public static func withdrawal(from cache: ObjectCache) -> [APIWrite] {
-    var writes = RolloutPair.all(in: cache).flatMap(\.templateReturn)
+    var writes = cache.objects(of: .rollouts)
+      .compactMap { RolloutPair(named: $0.name, in: $0.namespace, cache) }.flatMap(\.templateReturn)
     writes += cache.objects(of: .deployments).flatMap { RolloutPair.parting(of: $0, in: cache) }
     writes += cache.objects(of: .gateJobs).compactMap(ObjectAddress.init).map(APIWrite.delete)
-    let weights = ServiceWeights(for: [], in: cache)
-    return writes + weights.plans.sorted { $0.key < $1.key }.flatMap(\.value)
+    return writes + cache.objects(of: .services).flatMap(ServiceWeights.removal)
   }
 }
 
-/// The API's replies that no object shows. After a restart they are asked for again.
+/// The API's responses that no object records. After a restart they are requested again.
 struct Replies {
   var answers: [APIQuery: Result<Bytes, APIFailure>] = [:]
-  /// The reason why a plan was refused, by its subject.
+  /// The reason why a plan was rejected, by its subject.
   var refusals: [String: String] = [:]
 
-  /// Forgets the replies to whatever the step no longer asks for.
-  mutating func keep(for step: ControllerStep) {
-    answers = answers.filter { step.questions.contains($0.key) }
-    refusals = refusals.filter { step.plans[$0.key] != nil }
+  /// Returns the responses that the step still needs, or nil if there are none.
+  func kept(for step: ControllerStep) -> Replies? {
+    let kept = Replies(
+      answers: answers.filter { step.questions.contains($0.key) },
+      refusals: refusals.filter { step.plans[$0.key] != nil })
+    return kept.answers.isEmpty && kept.refusals.isEmpty ? nil : kept
   }
 }

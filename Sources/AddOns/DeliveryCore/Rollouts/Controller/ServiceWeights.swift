@@ -1,6 +1,8 @@
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 import NetworkModel
+import Objects
 
 /// The weights that all rollouts together want on the Services of their pods.
 ///
@@ -8,21 +10,35 @@ import NetworkModel
 struct ServiceWeights {
   /// The writes for each Service that is not as wanted, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
-  /// These Rollouts, by uid, must not start or stop pods before the named Services have changed.
-  private(set) var awaited: [String: [String]] = [:]
-  /// These Rollouts, by uid, cannot go on for the given reason.
+  /// These Rollouts, by uid, must not start or stop pods before the given Services have changed.
+  private(set) var awaited: [String: [ObjectKey]] = [:]
+  /// These Rollouts, by uid, cannot continue for the given reason.
   private(set) var obstacles: [String: String] = [:]
 
-  init(for pairs: [RolloutPair], in cache: ObjectCache) {
-    let busy = pairs.filter { pair in
-      pair.workload.flatMap { pair.progress?.isSettled(in: $0) } == false
+  init(of services: [StoredObject], in cache: ObjectCache) {
+    for service in services {
+      let value = JSONValue.object(service.json)
+      let pairs = RolloutPair.names(behind: service, in: cache).compactMap {
+        RolloutPair(named: $0, in: service.meta.namespace, cache)
+      }
+      weigh(value, for: pairs.filter { $0.needsWeights && $0.workload?.isBehind(value) == true })
     }
-    let byNamespace = Dictionary(grouping: busy, by: \.rollout.namespace)
-    for service in cache.objects(of: .services) {
-      let neighbours = byNamespace[service.namespace] ?? []
-      weigh(service, for: neighbours.filter { $0.workload?.isBehind(service) == true })
-    }
-    for pair in busy { checkPreview(of: pair, in: cache) }
+  }
+
+  /// Weighs the Services that select the pods of one rollout.
+  init(for pair: RolloutPair, in cache: ObjectCache) {
+    let sets =
+      pair.needsWeights
+      ? RolloutPair.sets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache) : []
+    self.init(of: RolloutPair.services(selecting: sets, in: cache), in: cache)
+    if pair.needsWeights { checkPreview(of: pair, in: cache) }
+  }
+
+  /// Returns the write that removes this controller's weights from a Service, if it has any.
+  static func removal(from service: JSONValue) -> [APIWrite] {
+    let weights = service.annotation(TrafficWeights.annotation).flatMap(TrafficWeights.init)
+    guard weights?.label == RolloutTarget.hashLabel else { return [] }
+    return FollowedCollection.services.annotate(service, TrafficWeights.annotation, nil)
   }
 
   /// With a misspelled name the real preview would lead to the stable version, and pass any gate.
@@ -53,7 +69,8 @@ struct ServiceWeights {
     let text = pairs.isEmpty ? nil : wanted.description
     for write in FollowedCollection.services.annotate(service, TrafficWeights.annotation, text) {
       plans[write.path] = [write]
-      for pair in pairs { awaited[pair.rollout.uid, default: []].append(write.path) }
+      let key = FollowedCollection.services.key(of: service.name, in: service.namespace)
+      for pair in pairs { awaited[pair.rollout.uid, default: []].append(key) }
     }
   }
 }

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import KubeClientCore
+import Objects
 
 /// The next status of one Rollout.
 struct StatusUpdate {
@@ -30,7 +31,7 @@ struct StatusUpdate {
     progress = next
   }
 
-  /// Begins anew if the stable version is gone, as after a time without the add-on.
+  /// Starts again if the stable version is gone, as after a time without the add-on.
   private static func resumed(_ stored: Progress?, in workload: RolloutTarget) -> Progress? {
     guard let target = workload.target else { return stored }
     guard var stored, let stable = workload[stored.stable],
@@ -75,7 +76,7 @@ struct StatusUpdate {
     status["message"] = .string(summary.message)
     status["request"] = .text(request?.rawValue)
     status["selector"] = .text(
-      pair.deployment?["spec"]?["selector"].map(Self.text(ofSelector:)))
+      AppsV1.Deployment(value: pair.deployment).spec.selector.map(Self.text(of:)))
     for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
       status[count] = pair.deployment?["status"]?[count] ?? 0
     }
@@ -92,19 +93,17 @@ struct StatusUpdate {
   }
 
   /// Spells a selector as autoscalers read it from the subresource `scale`.
-  private static func text(ofSelector selector: JSONValue) -> String {
-    let labels = selector["matchLabels"]?.object?.members ?? []
-    let expressions = (selector["matchExpressions"]?.array ?? []).map { expression in
-      let key = expression["key"]?.string ?? ""
-      let values = (expression["values"]?.array ?? []).compactMap(\.string).joined(separator: ",")
-      return switch expression["operator"]?.string {
+  private static func text(of selector: MetaV1.LabelSelector) -> String {
+    let expressions = selector.matchExpressions.map { expression in
+      let (key, values) = (expression.key, expression.values.joined(separator: ","))
+      return switch expression.operator {
       case "In": "\(key) in (\(values))"
       case "NotIn": "\(key) notin (\(values))"
       case "DoesNotExist": "!" + key
       default: key
       }
     }
-    return (labels.map { "\($0.name)=\($0.value.string ?? "")" } + expressions)
-      .joined(separator: ",")
+    return (selector.matchLabels.entries.map { "\($0.name)=\($0.value)" } + expressions).joined(
+      separator: ",")
   }
 }

@@ -1,3 +1,4 @@
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 import Objects
@@ -17,30 +18,32 @@ struct RolloutPair {
   /// This annotation of a Deployment says which generation of its Rollout it was made from.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
 
-  static func all(in cache: ObjectCache) -> [RolloutPair] {
-    let sets = Dictionary(grouping: cache.objects(of: .replicaSets), by: \.controllerUID)
-    return cache.objects(of: .rollouts).filter { !$0.isBeingDeleted }.map { rollout in
-      let deployment = cache.object(of: .deployments, named: rollout.name, in: rollout.namespace)
-      return RolloutPair(rollout, deployment, sets: deployment.flatMap { sets[$0.uid] } ?? [])
-    }
-  }
-
-  private init(_ rollout: JSONValue, _ deployment: JSONValue?, sets: [JSONValue]) {
+  /// Returns nil unless the Rollout exists and is not being deleted.
+  init?(named name: String, in namespace: String, _ cache: ObjectCache) {
+    guard let rollout = cache.object(of: .rollouts, named: name, in: namespace),
+      !rollout.isBeingDeleted
+    else { return nil }
     self.rollout = rollout
-    self.deployment = deployment
+    deployment = cache.object(of: .deployments, named: name, in: namespace)
     progress = rollout["status"].flatMap(Progress.init(status:))
     guard let deployment, obstacle == nil else { return }
-    workload = RolloutTarget(deployment, sets: sets)
+    workload = RolloutTarget(
+      deployment, sets: cache.objects(of: .replicaSets, controlledBy: deployment))
     if isDeploymentStale { workload?.target = nil }
   }
 
   /// Tells whether the Rollout was made for an annotated Deployment.
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
+  /// Whether several versions have pods or may get some, so that Services need weights.
+  var needsWeights: Bool { workload.flatMap { progress?.isSettled(in: $0) } == false }
+
   /// Says why the two cannot work together.
   var obstacle: String? {
     if isGenerated {
-      guard deployment?["spec"]?["strategy"]?["type"] == "Recreate" else { return nil }
+      guard AppsV1.Deployment(value: deployment).spec.strategy.type == "Recreate" else {
+        return nil
+      }
       return "the Recreate strategy cannot run two versions at the same time; use RollingUpdate"
     }
     guard rollout["spec"]?["template"]?.object != nil else {

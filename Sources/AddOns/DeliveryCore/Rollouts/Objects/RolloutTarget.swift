@@ -43,12 +43,12 @@ struct RolloutTarget {
 
   /// Tells whether the Service selects the pods of a version.
   func isBehind(_ service: JSONValue) -> Bool {
-    guard let selector = service["spec"]?["selector"]?.object, !selector.isEmpty else {
-      return false
-    }
-    return sets.contains { set in
-      selector.members.allSatisfy { set.template["metadata"]?["labels"]?[$0.name] == $0.value }
-    }
+    let selector = CoreV1.Service(value: service).spec.selector.entries
+    return !selector.isEmpty
+      && sets.contains { set in
+        let labels = CoreV1.PodTemplateSpec(value: set.template).metadata.labels
+        return selector.allSatisfy { labels[$0.name] == $0.value }
+      }
   }
 }
 
@@ -59,32 +59,33 @@ extension RolloutTarget {
     func revision(of object: JSONValue) -> Int {
       object.annotation("deployment.kubernetes.io/revision").flatMap { Int($0) } ?? 0
     }
-    let spec = deployment["spec"]
+    let fields = AppsV1.Deployment(value: deployment)
     do {
       strategy = .success(
         try Strategy(deployment.annotation(SteeringOrder.strategyAnnotation) ?? ""))
     } catch {
       strategy = .failure(error)
     }
-    replicas = spec?["replicas"]?.int64 ?? 1
+    replicas = fields.spec.replicas ?? 1
     sets = owned.sorted { revision(of: $0) < revision(of: $1) }.map(ReplicaSet.init)
     let newest = owned.first { revision(of: $0) == revision(of: deployment) }
     target = deployment.isObserved ? newest.map(ReplicaSet.init)?.hash : nil
-    isPaused = spec?["paused"] == true
-    if let seconds = spec?["progressDeadlineSeconds"]?.int { progressDeadline = .seconds(seconds) }
-    showsFailure = deployment.condition("Progressing")["reason"] == "ProgressDeadlineExceeded"
+    isPaused = fields.spec.paused
+    if let seconds = fields.spec.progressDeadlineSeconds { progressDeadline = .seconds(seconds) }
+    showsFailure = fields.status.conditions["Progressing"]?.reason == "ProgressDeadlineExceeded"
   }
 }
 
 extension RolloutTarget.ReplicaSet {
   fileprivate init(_ set: JSONValue) {
     name = set.name
-    hash = set["metadata"]?["labels"]?[RolloutTarget.hashLabel]?.string ?? ""
-    replicas = set["spec"]?["replicas"]?.int64 ?? 0
+    let fields = AppsV1.ReplicaSet(value: set)
+    hash = fields.metadata.labels[RolloutTarget.hashLabel] ?? ""
+    replicas = fields.spec.replicas ?? 0
     // Pods that the set is about to delete cannot be given a weight.
-    available = min(replicas, set["status"]?["availableReplicas"]?.int64 ?? 0)
-    hasPods = replicas > 0 || set["status"]?["replicas"]?.int64 ?? 0 > 0
-    template = (set["spec"]?["template"] ?? .null)
+    available = min(replicas, fields.status.availableReplicas)
+    hasPods = replicas > 0 || fields.status.replicas > 0
+    template = fields.spec.template.value
       .merging(["metadata": ["labels": [RolloutTarget.hashLabel: .null]]])
   }
 }

@@ -1,4 +1,5 @@
 import Base
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 

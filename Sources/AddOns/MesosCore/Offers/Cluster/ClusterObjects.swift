@@ -1,3 +1,4 @@
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 import Objects

@@ -1,7 +1,9 @@
 public import Base
+public import ControllerRuntimeCore
 public import JSON
 public import KubeClientCore
 import Objects
+public import ReconcilerKit
 
 /// Tells apart the HTTP requests that a `Master` has yet to answer.
 public typealias CallID = UInt64
@@ -40,7 +42,9 @@ public struct Master: Controller {
     return effects
   }
 
-  public mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep {
+  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+    -> ControllerStep
+  {
     let cluster = ClusterObjects(cache)
     if !hasRecovered { recover(from: cluster, now: now) }
     for id in frameworks.keys.sorted() { advance(id, in: cluster, now: now) }
@@ -54,7 +58,7 @@ public struct Master: Controller {
     return step
   }
 
-  public mutating func planEnded(for subject: String, failure: APIFailure?) {
+  public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
     // Any other failure may pass, so the write is tried again.
     guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
     for id in frameworks.keys.sorted() {

@@ -1,4 +1,4 @@
-import Base
+import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 import Testing
@@ -33,26 +33,5 @@ import Testing
   @Test mutating func `an object that the watch would never tell of stays out`() {
     cache.take(written: pod(at: "10", labels: [:]))
     #expect(cache.objects(of: pods).isEmpty)
-  }
-}
-
-@Suite struct PlanScheduleTests {
-  private var schedule = PlanSchedule(seed: 1)
-  private let now = Instant(nanoseconds: 0)
-
-  @Test mutating func `a plan that was dropped is decided anew`() {
-    #expect(schedule.start(["a"], now: now) == ["a"])
-    #expect(schedule.start(["a", "b"], now: now) == ["b"])
-    #expect(schedule.end("a", hasFailed: false, now: now) == true)
-    #expect(schedule.start([], now: now) == [])
-    #expect(schedule.end("b", hasFailed: false, now: now) == false)
-  }
-
-  @Test mutating func `a failure pauses its own subject alone`() throws {
-    _ = schedule.start(["a"], now: now)
-    _ = schedule.end("a", hasFailed: true, now: now)
-    #expect(schedule.start(["a", "b"], now: now) == ["b"])
-    let pause = try #require(schedule.nextRetry(after: now))
-    #expect(schedule.start(["a"], now: now + pause) == ["a"])
   }
 }

@@ -1,9 +1,9 @@
-import JSON
+public import JSON
 
 /// The objects of one kind that a controller follows.
 public struct FollowedCollection: Hashable, Sendable {
-  let apiVersion: String
-  let kind: String
+  public let apiVersion: String
+  public let kind: String
   private let namespace: String?
   private let label: String?
   /// Such a collection counts as empty while its kind is not defined.
@@ -34,7 +34,7 @@ public struct FollowedCollection: Hashable, Sendable {
     ObjectAddress(apiVersion, kind, namespace: namespace ?? self.namespace, name: name)
   }
 
-  func selects(_ object: JSONValue) -> Bool {
+  public func selects(_ object: JSONValue) -> Bool {
     guard let found = ObjectAddress(of: object),
       found == address(of: found.name, in: namespace ?? found.namespace)
     else { return false }

@@ -1,0 +1,136 @@
+import Base
+public import ControllerRuntimeCore
+public import EventLoop
+public import JSON
+public import KubeClient
+import KubeClientCore
+import Linux
+import ReconcilerKit
+
+/// Runs a `Controller`: watches its collections, and sends its writes and queries.
+///
+/// It lives on the loop's thread, for as long as the process does.
+public final class APIController<Decisions: Controller & SendableMetatype> {
+  /// Runs after keys have been reconciled, for effects other than API requests.
+  public var afterDecision: () -> Void = {}
+  private var host: ControllerHost<Decisions>
+  private let client: APIClient
+  private let logger: Logger
+  private var next: (timer: LoopTimer, time: Instant)?
+  /// Reconciling pauses for as long as it has taken, however fast the objects change.
+  private var pausesUntil = Machine.now()
+
+  public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
+    host = ControllerHost(decisions, seed: Machine.randomWord())
+    self.client = client
+    self.logger = logger
+  }
+
+  /// A caller that changes this calls `wake` afterwards.
+  public var decisions: Decisions {
+    get { host.decisions }
+    _modify { yield &host.decisions }
+  }
+
+  public var cache: ObjectCache { host.cache }
+
+  /// Whether all collections have been listed.
+  public var hasListed: Bool { host.hasListed }
+
+  public func start() {
+    for collection in decisions.collections {
+      spawn { client, shell in
+        for await event in client.follow(collection.path) {
+          shell.value.take(event, of: collection)
+        }
+      }
+    }
+  }
+
+  /// Queues the key `everything`.
+  public func wake() {
+    host.add(.everything)
+    schedule()
+  }
+
+  /// Stores the response to a write in the cache, so that the next decision sees it.
+  public func take(written object: JSONValue) { host.take(written: object) }
+
+  private func take(_ event: CollectionChange, of collection: FollowedCollection) {
+    if case .interrupted(let failure) = event {
+      if collection.isOptional, failure.status == 404 {
+        if !cache.hasListed(collection) { take(.listed([]), of: collection) }
+        return
+      }
+      return logger.warn("watch failed", ["path": collection.path, "error": failure])
+    }
+    host.take(event, of: collection)
+    schedule()
+  }
+
+  private func schedule() {
+    let now = Machine.now()
+    guard let due = host.nextDue(now: now) else { return }
+    let time = max(due, now, pausesUntil)
+    if let next {
+      guard time < next.time else { return }
+      client.loop.cancel(next.timer)
+    }
+    next = (client.loop.schedule(after: time - now, reconcile), time)
+  }
+
+  private func reconcile() {
+    next = nil
+    let began = Machine.now()
+    let effects = host.reconcile(at: Moment(instant: began, wall: Machine.wallTime()))
+    let now = Machine.now()
+    pausesUntil = now + (now - began)
+    for effect in effects {
+      switch effect {
+      case .write(let writes, let subject, let key): send(writes, for: subject, of: key)
+      case .query(let query, let key): send(query, of: key)
+      }
+    }
+    schedule()
+    afterDecision()
+  }
+
+  private func send(_ writes: [APIWrite], for subject: String, of key: WorkKey) {
+    spawn { client, shell in
+      do throws(APIFailure) {
+        for write in writes {
+          if let object = try await client.perform(write) { shell.value.take(written: object) }
+        }
+        shell.value.end(subject, of: key, failure: nil)
+      } catch {
+        shell.value.end(subject, of: key, failure: error)
+      }
+    }
+  }
+
+  private func end(_ subject: String, of key: WorkKey, failure: APIFailure?) {
+    if let failure {
+      // A conflict only says that the cache was behind.
+      let level: LogLevel = failure.status == 409 ? .debug : .warn
+      logger.log(
+        level, "write request to the API server failed", ["subject": subject, "error": failure])
+    }
+    host.planEnded(for: subject, of: key, failure: failure, now: Machine.now())
+    schedule()
+  }
+
+  private func send(_ query: APIQuery, of key: WorkKey) {
+    spawn { client, shell in
+      let response = await client.answer(query)
+      shell.value.host.take(response, to: query, of: key)
+      shell.value.schedule()
+    }
+  }
+
+  private func spawn(
+    _ work: @escaping @Sendable (APIClient, LoopBound<APIController>) async -> Void
+  ) {
+    let shell = LoopBound(self, on: client.loop)
+    Task(executorPreference: client.loop) { [client] in await work(client, shell) }
+  }
+}

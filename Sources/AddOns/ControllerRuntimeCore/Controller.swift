@@ -1,0 +1,52 @@
+public import Base
+public import KubeClientCore
+public import Objects
+public import ReconcilerKit
+
+/// A reconciler of an add-on. It has the work keys, the queue and the view of a `Reconciler`, but
+/// writes through the API, so no write can cover several objects. `APIController` runs it.
+///
+/// A decision must follow from the objects alone, since any plan may be dropped or interrupted. The
+/// controller's own state is for responses and other things that a restart may lose.
+public protocol Controller {
+  /// Nothing is reconciled until all of these have been listed.
+  var collections: [FollowedCollection] { get }
+
+  /// Returns the keys to reconcile after an object was added, changed or removed. The cache
+  /// includes the change. The default is `everything`, which is also reconciled once at the start.
+  func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey]
+
+  /// Called after a change, after a response, and at the `wakeTime` of the key's last step.
+  mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime) -> ControllerStep
+
+  /// Receives the response to a query of a key's step. A status other than 2xx is a failure.
+  mutating func take(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
+
+  /// Receives the result of a plan. The failure is nil if all its writes succeeded.
+  mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?)
+}
+
+extension Controller {
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+    [.everything]
+  }
+
+  public func take(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey) {}
+
+  public func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {}
+}
+
+/// The result of reconciling one key.
+public struct ControllerStep: Equatable, Sendable {
+  /// The writes for each subject, such as an object's path. A plan's writes are sent in order,
+  /// until one fails. The plans of different subjects run concurrently.
+  public var plans: [String: [APIWrite]] = [:]
+  /// A query is not sent again while its response is outstanding.
+  public var questions: [APIQuery] = []
+  /// The key is reconciled again at this time at the latest.
+  public private(set) var wakeTime: WallTime?
+
+  public init() {}
+
+  public mutating func wake(at time: WallTime) { wakeTime = min(time, wakeTime ?? time) }
+}

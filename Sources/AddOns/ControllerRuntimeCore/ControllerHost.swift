@@ -1,0 +1,101 @@
+public import Base
+import Informers
+public import JSON
+public import KubeClientCore
+import Objects
+public import ReconcilerKit
+
+/// A controller with its cache and its work queue, without any I/O.
+///
+///     watch event --> cache --> keys --> queue --> reconcile --> writes and queries
+public struct ControllerHost<Decisions: Controller> {
+  public enum Effect: Equatable, Sendable {
+    /// Send the writes in order, and then call `planEnded` once.
+    case write([APIWrite], subject: String, key: WorkKey)
+    /// Send the query, and then call `take(_:to:of:)` once.
+    case query(APIQuery, key: WorkKey)
+  }
+
+  public var decisions: Decisions
+  public private(set) var cache = ObjectCache()
+  private var queue = WorkQueue<WorkKey>(informers: 0)
+  private var schedule = PlanSchedule()
+  private var openQueries: Set<APIQuery> = []
+  private var random: PRNG
+
+  public init(_ decisions: Decisions, seed: UInt64) {
+    self.decisions = decisions
+    random = PRNG(seed: seed)
+    queue.add(.everything)
+  }
+
+  public var hasListed: Bool { decisions.collections.allSatisfy(cache.hasListed) }
+
+  public mutating func add(_ key: WorkKey) { queue.add(key) }
+
+  public mutating func take(_ event: CollectionChange, of collection: FollowedCollection) {
+    let wasListed = hasListed
+    var changes = cache.apply(event, to: collection)
+    guard hasListed else { return }
+    // The keys of one object may depend on the other collections.
+    if !wasListed {
+      changes = decisions.collections.flatMap { cache.view.objects($0.storeKind) }.map { (nil, $0) }
+    }
+    for (old, new) in changes {
+      for key in decisions.keys(old: old, new: new, in: cache) { queue.add(key) }
+    }
+    if case .listed = event { queue.add(.everything) }
+  }
+
+  public mutating func take(written object: JSONValue) { cache.take(written: object) }
+
+  public mutating func take(
+    _ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey
+  ) {
+    openQueries.remove(query)
+    decisions.take(response, to: query, of: key)
+    queue.add(key)
+  }
+
+  public mutating func planEnded(
+    for subject: String, of key: WorkKey, failure: APIFailure?, now: Instant
+  ) {
+    decisions.planEnded(for: subject, of: key, failure: failure)
+    if schedule.end(subject, of: key, hasFailed: failure != nil, now: now, random: &random) {
+      queue.add(key)
+    }
+  }
+
+  /// Returns when `reconcile` must be called next, or nil if only an event can give it work.
+  public func nextDue(now: Instant) -> Instant? {
+    guard hasListed else { return nil }
+    return queue.depth > 0 || schedule.hasWaitingKey ? now : queue.nextDue
+  }
+
+  /// Reconciles up to 64 keys, so that watches and responses are not kept waiting.
+  public mutating func reconcile(at now: Moment) -> [Effect] {
+    guard hasListed else { return [] }
+    queue.runTimers(now.instant)
+    var effects: [Effect] = []
+    for _ in 0..<64 {
+      if let key = schedule.takeWaitingKey() { queue.add(key) }
+      guard let key = queue.take() else { break }
+      effects += reconcile(key, at: now)
+    }
+    return effects
+  }
+
+  private mutating func reconcile(_ key: WorkKey, at now: Moment) -> [Effect] {
+    let step = decisions.reconcile(key, in: cache, now: now.wall)
+    let plans = step.plans.filter { !$0.value.isEmpty }
+    let (started, retryTime) = schedule.start(Set(plans.keys), of: key, now: now.instant)
+    // The wall clock may be set meanwhile, so it is read again within a minute.
+    let wait = step.wakeTime.map {
+      Duration.milliseconds(min(max($0.milliseconds - now.wall.milliseconds, 1), 60_000))
+    }
+    let lookAgain = [wait, retryTime.map { $0 - now.instant }].compactMap(\.self).min()
+    queue.finish(key, .done(lookAgain: lookAgain), needs: [], now: now.instant, random: &random)
+    return started.map { .write(plans[$0, default: []], subject: $0, key: key) }
+      + step.questions.filter { openQueries.insert($0).inserted }.map { .query($0, key: key) }
+  }
+}

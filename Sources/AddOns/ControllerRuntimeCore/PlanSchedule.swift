@@ -1,0 +1,71 @@
+import Base
+import ReconcilerKit
+
+/// Decides which of a controller's plans start now.
+///
+/// A subject has one plan running at a time, and backs off after a failure. A plan that cannot
+/// start is dropped, since it would be stale later, and its key is reconciled again.
+struct PlanSchedule: Sendable {
+  private var subjects: [WorkKey: [String: State]] = [:]
+  private var runningCount = 0
+  /// The keys with a plan that was dropped because too many were running.
+  private var waiting = Deque<WorkKey>()
+  private var waitingKeys: Set<WorkKey> = []
+
+  private struct State {
+    var isRunning = false
+    /// Whether a newer plan was dropped while this one was running.
+    var isOutdated = false
+    var failures = 0
+    var retryTime: Instant?
+  }
+
+  /// The limit on concurrent plans, so that one controller does not flood the API server.
+  static let runningMax = 16
+
+  /// Returns the subjects whose plans start, and when the first backoff among the others ends.
+  mutating func start(_ wanted: Set<String>, of key: WorkKey, now: Instant) -> (
+    started: [String], retryTime: Instant?
+  ) {
+    var states = (subjects[key] ?? [:]).filter { $1.isRunning || wanted.contains($0) }
+    var started: [String] = []
+    for subject in wanted.sorted() where states[subject]?.retryTime ?? now <= now {
+      if states[subject]?.isRunning == true {
+        states[subject]?.isOutdated = true
+      } else if runningCount < Self.runningMax {
+        states[subject, default: State()].isRunning = true
+        runningCount += 1
+        started.append(subject)
+      } else if waitingKeys.insert(key).inserted {
+        waiting.append(key)
+      }
+    }
+    subjects[key] = states.isEmpty ? nil : states
+    return (started, states.values.compactMap(\.retryTime).filter { $0 > now }.min())
+  }
+
+  /// Records the end of a plan. Returns whether its key must be reconciled again.
+  mutating func end(
+    _ subject: String, of key: WorkKey, hasFailed: Bool, now: Instant, random: inout PRNG
+  ) -> Bool {
+    guard let state = subjects[key]?.removeValue(forKey: subject), state.isRunning else {
+      preconditionFailure("a plan that ends was started")
+    }
+    runningCount -= 1
+    if hasFailed {
+      let delay = Backoff.ofCalls.delay(afterFailures: state.failures + 1, random: &random)
+      subjects[key]?[subject] = State(failures: state.failures + 1, retryTime: now + delay)
+    }
+    if subjects[key]?.isEmpty == true { subjects[key] = nil }
+    return hasFailed || state.isOutdated
+  }
+
+  var hasWaitingKey: Bool { runningCount < Self.runningMax && !waitingKeys.isEmpty }
+
+  /// Returns a key whose plans were dropped, if another plan can start now.
+  mutating func takeWaitingKey() -> WorkKey? {
+    guard hasWaitingKey, let key = waiting.popFirst() else { return nil }
+    waitingKeys.remove(key)
+    return key
+  }
+}

@@ -1,0 +1,41 @@
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+import Objects
+import ReconcilerKit
+
+/// Finds the Services of a rollout, and the rollouts of a Service.
+extension RolloutPair {
+  /// Returns whether a Rollout is trying a new version.
+  static func isUnderWay(_ rollout: StoredObject) -> Bool {
+    rollout.json["status"].flatMap(Progress.init(status:))?.attempt != nil
+  }
+
+  static func sets(ofDeployment name: String, in namespace: String, _ cache: ObjectCache)
+    -> [StoredObject]
+  {
+    guard let deployment = cache.view[ObjectKey(.deployment, namespace: namespace, name: name)]
+    else { return [] }
+    return cache.view.dependents(of: deployment.meta.uid).filter {
+      $0.objectKey?.kind == .replicaSet
+    }
+  }
+
+  /// Returns the Services that select the pods of any of these workloads, each once.
+  static func services(selecting workloads: [StoredObject], in cache: ObjectCache) -> [StoredObject]
+  {
+    var seen: Set<StoreKey> = []
+    return workloads.flatMap { workload in
+      let labels = Common.Workload(workload).spec.template.metadata.labels.dictionary
+      return cache.view.objects(.service, in: workload.meta.namespace, selecting: labels)
+    }.filter { seen.insert($0.key).inserted }
+  }
+
+  /// Returns the names of the Deployments that have a ReplicaSet whose pods the Service selects.
+  static func names(behind service: StoredObject, in cache: ObjectCache) -> [String] {
+    // A Deployment gives a ReplicaSet the labels of its pods.
+    let sets = cache.view.objects(
+      .replicaSet, in: service.meta.namespace, matching: service.selector)
+    return Set(sets.compactMap(\.meta.controller?.name)).sorted()
+  }
+}

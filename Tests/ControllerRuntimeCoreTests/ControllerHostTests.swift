@@ -1,0 +1,89 @@
+import Base
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+import Objects
+import ReconcilerKit
+import Testing
+
+/// Deletes every pod that it sees.
+private struct Reaper: Controller {
+  static let pods = FollowedCollection("v1", "Pod")
+  let collections = [pods]
+  var reconciled: [String] = []
+
+  func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+    new.map { [.key($0.key)] } ?? []
+  }
+
+  mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime) -> ControllerStep {
+    var step = ControllerStep()
+    guard case .key(.object(let pod)) = key, cache.view[pod] != nil else { return step }
+    reconciled.append(pod.name)
+    step.plans[pod.name] = [.delete(Self.pods.address(of: pod.name, in: pod.namespace))]
+    return step
+  }
+}
+
+@Suite struct `A controller's host` {
+  private var host = ControllerHost(Reaper(), seed: 1)
+  private var now = Instant(nanoseconds: 0)
+
+  private func pod(_ name: String) -> JSONValue { Reaper.pods.address(of: name, in: "a").object() }
+
+  /// Returns the subjects of the plans that start.
+  private mutating func run() -> [String] {
+    host.reconcile(at: Moment(instant: now, wall: WallTime(milliseconds: 0))).compactMap {
+      if case .write(_, let subject, _) = $0 { subject } else { nil }
+    }
+  }
+
+  private mutating func end(_ name: String, failure: APIFailure? = nil) {
+    host.planEnded(
+      for: name, of: .object(Reaper.pods.key(of: name, in: "a")), failure: failure, now: now)
+  }
+
+  @Test mutating func `reconciles only the keys of a change`() {
+    host.take(.listed([pod("x"), pod("y")]), of: Reaper.pods)
+    _ = run()
+    host.take(.changed(pod("z")), of: Reaper.pods)
+    _ = run()
+    #expect(host.decisions.reconciled == ["x", "y", "z"])
+    #expect(host.nextDue(now: now) == nil)
+  }
+
+  @Test mutating func `reconciles a key again whose plan was dropped`() {
+    host.take(.listed([pod("x")]), of: Reaper.pods)
+    #expect(run() == ["x"])
+    host.take(.changed(pod("x")), of: Reaper.pods)
+    #expect(run() == [])
+    end("x")
+    #expect(run() == ["x"])
+    end("x")
+    #expect(run() == [])
+  }
+
+  @Test mutating func `backs off only the subject that failed`() throws {
+    host.take(.listed([pod("x")]), of: Reaper.pods)
+    _ = run()
+    end("x", failure: APIFailure("quota", status: 403))
+    host.take(.changed(pod("y")), of: Reaper.pods)
+    #expect(run() == ["y"])
+    now = try #require(host.nextDue(now: now))
+    #expect(run() == ["x"])
+  }
+
+  @Test mutating func `runs 16 plans at a time, and all in the end`() {
+    host.take(.listed((0..<40).map { pod("p\($0)") }), of: Reaper.pods)
+    var running = run()
+    var done: Set<String> = []
+    #expect(running.count == 16)
+    while let name = running.popLast() {
+      end(name)
+      done.insert(name)
+      running += run()
+      #expect(running.count <= 16)
+    }
+    #expect(done.count == 40)
+  }
+}
