@@ -20,6 +20,7 @@ public enum WorkloadSimulation {
       CertificateStory.self,
       DisruptionStory.self,
       PreemptionStory.self,
+      CanaryStory.self,
     ]
   }
 

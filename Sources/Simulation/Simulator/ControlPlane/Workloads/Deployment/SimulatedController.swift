@@ -1,0 +1,63 @@
+import Base
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Runs an add-on's controller as a reconciler, with each API request as one step.
+///
+/// Two things differ from a real cluster: every write fails if its own object has changed, and the
+/// controller keeps no state between plans.
+struct SimulatedController<Decisions: Controller & Sendable>: Reconciler {
+  let name: String
+  let electsLeader = true
+  let collections: [Collection]
+  private let decisions: Decisions
+
+  init(_ decisions: Decisions, name: String) {
+    (self.decisions, self.name) = (decisions, name)
+    let builtIn = decisions.collections.map(\.storeKind).filter { !$0.isCustom }
+    collections = (builtIn + [.customResourceDefinition]).map(Collection.objects) + [.customObjects]
+  }
+
+  func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard (new ?? old)?.objectKey?.kind != .customResourceDefinition else { return [] }
+    return decisions.keys(old: old, new: new, in: ObjectCache(view))
+  }
+
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    var (decisions, visible) = (decisions, view)
+    if context.plantedBug.is(.podsBeforeWeights), case .key(.object(let key)) = key,
+      key.kind != .service
+    {
+      for service in view.objects(.service) { _ = visible.remove(service.key) }
+    }
+    let step = decisions.reconcile(key, in: ObjectCache(visible), now: context.now)
+    let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
+    let wait = step.wakeTime.map {
+      Duration.milliseconds($0.milliseconds - context.now.milliseconds)
+    }
+    return Plan(writes.compactMap { intent(for: $0, in: view) }.map { Step([$0]) }, lookAgain: wait)
+  }
+
+  private func intent(for write: APIWrite, in view: ClusterView) -> Intent? {
+    // The path ends with `namespaces/<namespace>/<plural>[/<name>[/status]]`.
+    let parts = Array(write.path.split(byte: "/").map(String.init).drop { $0 != "namespaces" })
+    guard let collection = decisions.collections.first(where: { $0.storeKind.plural == parts[2] }),
+      let kind = view.types.keptKind(apiVersion: collection.apiVersion, name: collection.kind)
+    else { return nil }
+    let body = write.body.object ?? JSONObject()
+    if write.method == "POST" { return .create(kind, body) }
+    guard let old = view[ObjectKey(kind, namespace: parts[1], name: parts[3])] else { return nil }
+    switch write.method {
+    case "PUT": return .updateStatus(from: old, to: body)
+    case "DELETE": return .delete(old, DeleteOptions())
+    default:
+      return JSONValue.object(old.json).merging(write.body).object.map {
+        .update(from: old, to: $0)
+      }
+    }
+  }
+}
