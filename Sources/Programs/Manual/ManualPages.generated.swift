@@ -11094,11 +11094,12 @@ Cluster       Cluster* (up, init, join, certificates, upgrades)
               Daemons (flags and startup of each component)  CommandKit (shared by all commands)
 AddOns        Monitoring*  PromQL  Dashboard  Delivery* (registry, builds, pipelines, rollouts)
               Docker* (Compose, Swarm)  Mesos* (Marathon, offers)  AddOnBundles (the catalog)
+              ControllerRuntime* (runs the controllers of add-ons)
 DataPlane     NodeAgent* (pods)  ImageStore*  NodeNetwork* (Services, DNS, Ingress, policies)
 ControlPlane  APIServer*  ReconcilerRuntime*  Reconcilers (and the scheduler)
               Registry (writes as transactions)  ObjectRules (defaults, validation)
               ReconcilerKit (views, plans, admission)
-Kubernetes    Objects  Schemas (CRDs, managed fields, tables)  CEL
+Kubernetes    Objects (and their typed views)  Schemas (CRDs, managed fields, tables)  CEL
               NetworkModel  PodHistory  KubeClient*
 Store         StoreServer*  StoreClient*  StoreCommands  KVStore  WAL  Raft  EtcdAPI
               Informers (and queues, elections)  KeelsonStore  KeelsonReconciler* (the libraries)
@@ -11290,10 +11291,10 @@ so that clients can resume watches.
 
 - **Add-ons are API clients.** The Swift targets of the control plane and the node cannot import the targets of add-ons.
   RBAC, admission and quotas apply to add-ons in the same way as to users.
-- **Add-on controllers are simpler than the built-in controllers (reconcilers).** They implement the Swift protocol
-  `Controller`. `APIController` runs a `Controller` as a client of the API server. A `Controller` also performs no I/O,
-  but it has no work queue: any change causes it to evaluate all of its objects again. A `Controller` runs as one
-  process without leader election or fencing, and is not tested in the simulator.
+- **Add-on controllers share the reconcilers' work keys, queue and view, but write through the API server.** They
+  implement the Swift protocol `Controller`, so they cannot change several objects in one transaction. Each runs as one
+  process without leader election. The Marathon and Mesos controllers use a single key, because each of their decisions
+  depends on all of their objects.
 - **Keelson garbage-collects the image registry itself.** The garbage collector in docker-registry works only while the
   registry is stopped. That collector also deletes the blobs of unfinished pushes and breaks image indexes. Keelson
   instead follows the log output of docker-registry to find the blobs that clients still need. It then pauses the
@@ -11338,12 +11339,12 @@ Without `--endpoints` and certificate flags, `keelson controller-manager` and `k
 ## Leader election and high availability
 
 You can run any number of replicas of the controller manager and the scheduler. Each reconciler has its own leader among
-the replicas, elected through a key under `/election/<reconciler>/` with a 10 s lease. Standby replicas keep their
-caches up to date.
+the replicas, elected through a key under `/election/<reconciler>/` with a 10 s lease. Standby replicas update their
+caches at most once a second, and skip the versions of an object that were replaced in that time.
 
 Three reconcilers do not use leader election: `dispatcher`, which tells nodes which pods to run, and `pod-status` and
-`mirror-pods`, which process the nodes' reports about pods. All three run in every replica, so a failover never delays
-pod startup.
+`mirror-pods`, which process the nodes' reports about pods. All three run in every replica, so pods start without waiting
+for an election. A standby replica runs them one to two seconds after the leader.
 
 ## Health checks and metrics
 
@@ -11786,6 +11787,23 @@ Use `context.now` for the time and `context.random` for random values. The contr
 `Step` transactions, so `reconcile` must be able to continue from every intermediate state. Return `.nothing` if no
 change is needed.
 
+Read and write fields through a typed view. A view holds the object's JSON, so it keeps unknown fields:
+
+```swift
+var pod = CoreV1.Pod(stored)
+guard pod.spec.nodeName.isEmpty, !pod.status.conditions.isTrue("Ready") else { return .nothing }
+pod.metadata.labels["waiting"] = "true"
+return Plan([Step([.update(from: stored, to: pod.json)])])
+```
+
+Fields have the types that they have in Go: a pointer is an optional, and any other absent field reads as zero or empty.
+To get the view of another type, add it to `Sources/Kubernetes/Objects/schema/views.txt` and run `generate_views.py` in
+that directory.
+
+Find objects through the indexes of `ClusterView`, not by filtering a whole collection. For a new index, add a case to
+`ObjectGroup`. `CostGrowthTests` fails if one change visits more objects in a larger namespace. After a plan that visits
+200 objects or more, its key pauses for 50 µs per object, and for one second at most.
+
 ### 2. Register the reconciler
 
 In `Sources/ControlPlane/Reconcilers/ReconcilerTable.swift`, add your reconciler to the `controllerManager` list:
@@ -11849,20 +11867,20 @@ Add your reconciler to the list in `Sources/Programs/Manual/Pages/internals/reco
 
 ## Add an add-on controller
 
-An add-on controller is a client of the API server, and uses the `Controller` protocol instead of `Reconciler`. It has no work
-queue and no leader election. The `rollouts` add-on is a complete example.
+An add-on controller is a client of the API server, and uses the `Controller` protocol instead of `Reconciler`. It has no
+leader election. The `rollouts` add-on is a complete example.
 
 1. Write a struct that conforms to `Controller`. Put it in a target under `Sources/AddOns` whose name ends in `Core`,
-   such as `DeliveryCore`. List the objects to watch in `collections`. Implement `decide`, which is called whenever a
-   watched object changes. `decide` must check all watched objects and return the necessary API writes. Compute these
-   writes only from the cached objects, because writes that `decide` returned earlier may have failed or been dropped.
-   See `RolloutController.swift`.
+   such as `DeliveryCore`. List the objects to watch in `collections`. Implement `keys` and `reconcile` as for a
+   reconciler, but return API requests. Compute them only from the cached objects, because earlier requests may have
+   failed or been dropped. See `RolloutController.swift`.
 2. Add a subcommand that runs the controller. Declare its flags with `declareAddOnProcess`, and start an `APIController` inside
    `runAddOnProcess`. See `rolloutController` in `Sources/Programs/CLI/Rollouts/RolloutCommand.swift`.
 3. Define the add-on in `Sources/AddOns/AddOnBundles/Catalog`. Specify its CustomResourceDefinitions, its RBAC rules and the
    arguments of its process, as in `AddOn+Rollouts.swift`. Add the add-on to `AddOn.all` in `AddOn.swift`.
-4. In a unit test, fill an `ObjectCache`, call `decide`, and check the returned writes. See
-   `Tests/MesosCoreTests/Marathon/Rig.swift`.
+4. In a unit test, fill an `ObjectCache`, call `reconcile`, and check the returned writes. See
+   `Tests/MesosCoreTests/Marathon/Rig.swift`. To run the controller in the simulator, wrap it in `SimulatedController`, as
+   `CanaryStory.swift` does.
 5. If you created a target, add it to the table of targets in `Package.swift`.
 
 ## Add other event-driven logic
