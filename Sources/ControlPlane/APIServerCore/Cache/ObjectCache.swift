@@ -227,7 +227,8 @@ struct ObjectCache: Sendable {
       unreadable[change.key] = nil
       if let value = change.value {
         do throws(UndecodableObject) {
-          let new = try decoded(value)
+          // Most versions are only sent on as text, and so are never parsed.
+          let new = try StoredObject.listed(value, asText: Self.kindsAsText, sharing: subtrees)
           let old = view.put(new)
           applied.append(ObjectChange(revision: new.modRevision, old: old, new: new))
         } catch {
@@ -241,12 +242,5 @@ struct ObjectCache: Sendable {
     }
     labels.take(applied)
     return applied
-  }
-
-  private func decoded(_ value: KeyValue) throws(UndecodableObject) -> StoredObject {
-    try subtrees.with { subtrees throws(UndecodableObject) in
-      try StoredObject(
-        decoding: value, keepsText: true, asText: Self.kindsAsText, sharing: &subtrees)
-    }
   }
 }
