@@ -275,6 +275,33 @@ extension Process {
 }
 
 @Suite struct `Without a leader` {
+  @Test func `a standby waits longer after it has raced a slow leader`() {
+    let stage = Stage()
+    let reconcilers: [any Reconciler] = [
+      Filler(name: "led", prefix: "other"), Filler(name: "free", electsLeader: false),
+    ]
+    let (first, second) = (stage.start(reconcilers), stage.start(reconcilers))
+    stage.want(2)
+    stage.pass(.seconds(3))
+    first.isPaused = true
+    second.carriage = { isCommit($0) ? .held : .prompt }
+    stage.want(1)
+    stage.pass(.seconds(2))
+    first.isPaused = false
+    stage.settle()
+    second.carriage = { _ in .prompt }
+    second.release()
+    stage.pass(.seconds(2))
+    #expect(second.component.status.reconcilers[1].tally.conflicts == 1)
+    stage.pass(.seconds(6))
+    first.isPaused = true
+    stage.want(2)
+    stage.pass(.seconds(3))
+    #expect(stage.pods().count == 1)
+    stage.pass(.seconds(2))
+    #expect(stage.pods().count == 2)
+  }
+
   @Test func `the process that leads elsewhere acts first, a standby finds it done`() {
     let stage = Stage()
     let reconcilers: [any Reconciler] = [

@@ -272,6 +272,7 @@ extension ControlComponent {
       noteWrites(commit, response, in: &run)
     case .txn(let response):
       if isFenced, let fence = commit.fence { return fenceLost(index, created: fence.created) }
+      if isStandby { lastStandbyConflict = now.instant }
       run.fail()
       // A conflict on a shared key says nothing about this plan, so it does not back off.
       if commit.ticket.isShared { run.isPlannedAgain = true }

@@ -127,7 +127,7 @@ extension ControlComponent {
         }
         for key in keys {
           if isStandby && !hosted[reader].electsLeader {
-            hosted[reader].queue.add(key, at: now.instant + configuration.standbyDelay)
+            hosted[reader].queue.add(key, at: now.instant + standbyDelay)
           } else {
             hosted[reader].queue.add(key)
           }
@@ -159,6 +159,13 @@ extension ControlComponent {
   var isStandby: Bool {
     let candidacies = hosted.indices.lazy.compactMap { hosted[$0].candidacy }
     return !candidacies.isEmpty && !candidacies.contains(where: \.isLeading)
+  }
+
+  /// How long a standby waits before it plans a key. A conflict shows that the leader is slow, not
+  /// dead. Duplicate work would slow it further, so the standby then waits longer.
+  private var standbyDelay: Duration {
+    let isLeaderBusy = lastStandbyConflict.map { now.instant < $0 + .seconds(10) } ?? false
+    return configuration.standbyDelay * (isLeaderBusy ? 5 : 1)
   }
 
   // MARK: - Beginning to act

@@ -101,6 +101,8 @@ public struct ControlComponent: Core, Sendable {
   /// The objects that the current plan has looked at.
   let visitCount = Guarded(0)
   var held = HeldEvents()
+  /// When a write of this process last conflicted with another one while it was a standby.
+  var lastStandbyConflict: Instant?
   /// The subtrees that the view's objects share.
   var subtrees = SharedSubtrees.ofObjects
   /// The collections that reconcilers or admission read; `informers` has one for each, in order.

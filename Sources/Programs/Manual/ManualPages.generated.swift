@@ -11344,7 +11344,8 @@ caches at most once a second, and skip the versions of an object that were repla
 
 Three reconcilers do not use leader election: `dispatcher`, which tells nodes which pods to run, and `pod-status` and
 `mirror-pods`, which process the nodes' reports about pods. All three run in every replica, so pods start without waiting
-for an election. A standby replica runs them one to two seconds after the leader.
+for an election. A standby replica runs them one to two seconds after the leader, or five seconds after a leader
+that is overloaded.
 
 ## Health checks and metrics
 
