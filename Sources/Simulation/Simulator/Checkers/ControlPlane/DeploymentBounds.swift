@@ -29,9 +29,9 @@ struct DeploymentBounds {
   private static func bounds(of deployment: StoredObject) -> Bounds {
     let spec = deployment.json["spec"]
     let replicas = spec?["replicas"]?.int64 ?? 1
-    // A canary's pods are additional, and the stable version keeps all of its own.
+    // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
     if deployment.meta.annotations[SteeringOrder.strategyAnnotation] != nil {
-      return Bounds(podsMax: .max, availableMin: replicas)
+      return Bounds(podsMax: .max, availableMin: 0)
     }
     guard spec?["strategy"]?["type"]?.string != "Recreate" else {
       return Bounds(podsMax: replicas, availableMin: 0)

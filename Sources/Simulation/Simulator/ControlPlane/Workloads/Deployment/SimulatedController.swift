@@ -36,6 +36,10 @@ struct SimulatedController<Decisions: Controller & Sendable>: Reconciler {
     }
     let step = decisions.reconcile(key, in: ObjectCache(visible), now: context.now)
     let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
+    // The requests of different keys are concurrent, so one may overtake another.
+    if !writes.isEmpty, context.random.chance(Ratio(1, in: 3)) {
+      return Plan(lookAgain: .milliseconds(100))
+    }
     let wait = step.wakeTime.map {
       Duration.milliseconds($0.milliseconds - context.now.milliseconds)
     }
