@@ -39,8 +39,8 @@ class Client:
     def for_each(self, request: Callable[[Item], object], items: Iterable[Item]) -> None:
         list(self.pool.map(request, items))
 
-    def create(self, resource: str, objects: Iterable[dict]) -> None:
-        self.for_each(lambda body: self.api.call("POST", path(resource), body), objects)
+    def create(self, resource: str, objects: Iterable[dict], namespace: str = NAMESPACE) -> None:
+        self.for_each(lambda body: self.api.call("POST", path(resource, namespace=namespace), body), objects)
 
     def items(self, resource: str, namespace: str = NAMESPACE) -> Iterator[dict]:
         token = None

@@ -43,7 +43,8 @@ def keelson(nodes: int) -> Iterator[ControlPlane]:
              "--node-lease-duration=10m"], cwd=f"{cluster.folder}/pki", stderr=subprocess.DEVNULL)
         try:
             api = KeelsonAPI(cluster)
-            lab.until(lambda: nodes == sum(map(lab.ready, api.call("GET", "/api/v1/nodes")["items"])), "the nodes")
+            lab.until(lambda: nodes == sum(map(lab.ready, api.call("GET", "/api/v1/nodes")["items"])), "the nodes",
+                      seconds=lab.DEADLINE_SECONDS + nodes / 20)
             yield ControlPlane(api, pids)
         finally:
             agent.kill()

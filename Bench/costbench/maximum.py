@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Runs Kubernetes' published maximum on Keelson: 5,000 nodes, 150,000 pods and 10,000 Services. It needs root.
+
+Each Service selects a Deployment of 15 pods with one small container. Once all are ready, pods are
+read, labelled and deleted at a steady rate. The exit code is 1 if Keelson misses a target.
+"""
+
+import argparse
+import random
+import statistics
+import sys
+import tempfile
+import time
+from collections import defaultdict
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path += [str(Path(__file__).resolve().parents[2] / "Tests/EndToEnd" / name) for name in ("containers", "workloads")]
+import isolation
+import lab
+import manifests
+import systems
+from client import Client, is_rolled_out, path
+from meter import Meter
+
+REPLICAS = 15
+APPS_PER_NAMESPACE = 200
+CHURN_SECONDS = 30
+DELETIONS_PER_SECOND = 20
+MEMORY_MIB_MAX = 6 * 1024
+P99_MILLISECONDS_MAX = 100
+
+
+def deployment(name: str) -> dict:
+    container = {"name": "main", "image": "registry.example/server:1", "resources": {"requests": {"cpu": "10m"}},
+                 "ports": [{"name": "http", "containerPort": 8080}]}
+    template = {"metadata": {"labels": manifests.selector(name)}, "spec": {"containers": [container]}}
+    return manifests.controller(name, REPLICAS, template=template)
+
+
+def fill(client: Client, namespace: str) -> None:
+    names = [f"app-{number}" for number in range(APPS_PER_NAMESPACE)]
+    client.create("namespaces", [{"metadata": {"name": namespace}}])
+    client.create("services", map(manifests.service, names), namespace)
+    client.create("deployments", map(deployment, names), namespace)
+    client.wait("deployments", len(names), lambda found: is_rolled_out(found, 1), namespace)
+
+
+def churn(client: Client, pods: list[str]) -> dict[str, list[float]]:
+    """Returns the latencies in milliseconds by method. A late request counts from when it was due."""
+    latencies: dict[str, list[float]] = defaultdict(list)
+    start = time.monotonic()
+
+    def replace(numbered: tuple[int, str]) -> None:
+        due = start + numbered[0] / DELETIONS_PER_SECOND
+        time.sleep(max(0, due - time.monotonic()))
+        pod = {}
+        for method in "GET", "PUT", "DELETE":
+            pod = client.api.call(method, numbered[1], pod if method == "PUT" else None)
+            latencies[method].append((time.monotonic() - due) * 1000)
+            pod["metadata"]["labels"]["checked"] = "true"
+            due = time.monotonic()
+
+    client.for_each(replace, enumerate(pods))
+    return latencies
+
+
+def measure(namespace_count: int) -> int:
+    namespaces = [f"team-{number}" for number in range(namespace_count)]
+    pod_count = namespace_count * APPS_PER_NAMESPACE * REPLICAS
+    with systems.keelson(pod_count // 30) as control_plane:
+        client = Client(control_plane.api)
+        meter = Meter(control_plane.pids)
+        with meter.measuring():
+            for number, namespace in enumerate(namespaces, 1):
+                start = time.monotonic()
+                fill(client, namespace)
+                print(f"{number * APPS_PER_NAMESPACE * REPLICAS} pods: {time.monotonic() - start:.1f} s more,"
+                      f" {sum(meter.memory().values()):.0f} MiB", flush=True)
+        print(f"Started {pod_count} pods in {meter.usage.seconds:.0f} s")
+        for process, seconds in meter.usage.cpu.items():
+            print(f"  {process:24} {seconds:7.0f} s CPU {meter.usage.memory[process]:6.0f} MiB")
+        pods = [path("pods", pod["metadata"]["name"], namespace) for namespace in namespaces[:3]
+                for pod in client.items("pods", namespace)]
+        with meter.measuring():
+            latencies = churn(client, random.Random(1).sample(pods, CHURN_SECONDS * DELETIONS_PER_SECOND))
+        for namespace in namespaces:
+            client.wait("deployments", APPS_PER_NAMESPACE, lambda found: is_rolled_out(found, 1), namespace)
+        memory = sum(meter.usage.memory.values())
+    p99 = {method: statistics.quantiles(times, n=100)[98] for method, times in latencies.items()}
+    print(f"Peak PSS: {memory:.0f} MiB (target: under {MEMORY_MIB_MAX})")
+    for method, milliseconds in p99.items():
+        print(f"{method}: median {statistics.median(latencies[method]):.1f} ms, p99 {milliseconds:.1f} ms"
+              f" (target: under {P99_MILLISECONDS_MAX})")
+    return int(memory >= MEMORY_MIB_MAX or max(p99.values()) >= P99_MILLISECONDS_MAX)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--percent", type=int, default=100, choices=range(2, 101, 2), metavar="N",
+                        help="run this even percentage of the nodes, pods and Services (default: 100)")
+    namespace_count = parser.parse_args().percent // 2
+    with tempfile.TemporaryDirectory(prefix="costbench-", dir="/var/tmp") as lab.SCRATCH:
+        return isolation.run(lambda: measure(namespace_count))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
