@@ -76,7 +76,7 @@ public struct ObjectCache: Sendable {
   private mutating func store(
     _ value: JSONValue, isRemoved: Bool, in collection: FollowedCollection
   ) -> Change? {
-    var object = Common.Object(value: value)
+    var object = AnyKind.Object(value: value)
     // The items of a list do not have these.
     (object.apiVersion, object.kind) = (collection.apiVersion, collection.kind)
     let key = StoreKey.object(collection.key(of: value.name, in: value.namespace))
@@ -106,6 +106,6 @@ extension FollowedCollection {
 extension JSONValue {
   /// A resource version is the store's revision at which the object was last written.
   fileprivate var revision: Int64 {
-    Int64(Common.Object(value: self).metadata.resourceVersion) ?? 0
+    Int64(AnyKind.Object(value: self).metadata.resourceVersion) ?? 0
   }
 }

@@ -22,7 +22,7 @@ public final class ObjectMeta: Sendable {
 
   /// Reads `metadata`; a field of another type than its own counts as absent.
   public init(of object: JSONObject) {
-    let meta = Common.Object(object).metadata
+    let meta = AnyKind.Object(object).metadata
     name = meta.name
     namespace = meta.namespace
     uid = meta.uid

@@ -65,8 +65,8 @@ public struct BootstrapPolicyReconciler: Reconciler {
       return hasPlace ? .create(key.kind, wanted) : nil
     }
     guard old.meta.annotations[autoupdate] != "false", !old.meta.isBeingDeleted else { return nil }
-    var object = Common.Object(completed(old.json, wanted))
-    let metadata = Common.Object(wanted).metadata
+    var object = AnyKind.Object(completed(old.json, wanted))
+    let metadata = AnyKind.Object(wanted).metadata
     object.metadata.labels.merge(
       metadata.labels.dictionary.filter { old.meta.labels[$0.key] == nil })
     object.metadata.annotations.merge(

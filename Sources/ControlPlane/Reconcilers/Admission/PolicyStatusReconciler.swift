@@ -17,7 +17,7 @@ public struct PolicyStatusReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(let key) = key, let policy = view[key] else { return .nothing }
-    var updated = Common.Object(policy)
+    var updated = AnyKind.Object(policy)
     guard updated.status.observedGeneration < policy.meta.generation else { return .nothing }
     updated.status.observedGeneration = policy.meta.generation
     updated.status.json["typeChecking"] = PolicyTypeCheck.status(of: policy.json)

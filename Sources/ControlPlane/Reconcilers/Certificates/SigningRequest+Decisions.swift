@@ -6,7 +6,7 @@ import ReconcilerKit
 extension SigningRequest.Decision {
   /// Returns the request with this decision as its last condition. The registry adds the times.
   func added(to stored: StoredObject, reason: String, message: String) -> JSONObject {
-    var updated = Common.Object(stored)
+    var updated = AnyKind.Object(stored)
     updated.status.conditions.append(Condition(rawValue, "True", reason, message))
     return updated.json
   }

@@ -22,7 +22,7 @@ struct ControllerRevision {
   }
 
   var template: CoreV1.PodTemplateSpec {
-    let patch = Common.Workload(AppsV1.ControllerRevision(object).data ?? JSONObject())
+    let patch = AnyKind.Workload(AppsV1.ControllerRevision(object).data ?? JSONObject())
     return CoreV1.PodTemplateSpec(patch.spec.template.json.without("$patch"))
   }
 
@@ -41,7 +41,7 @@ struct ControllerRevision {
       ($0.name, $0.namespace) = (name(of: set, hash: hash), set.meta.namespace)
       $0.labels = template.metadata.labels
       $0.labels[hashLabel] = hash
-      $0.annotations = Common.Object(set).metadata.annotations
+      $0.annotations = AnyKind.Object(set).metadata.annotations
       $0.ownerReferences = set.asController
     }
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
@@ -50,7 +50,7 @@ struct ControllerRevision {
     var patch = template
     patch.json["$patch"] = "replace"
     if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }
-    revision.data = Common.Workload { $0.spec.template = patch }.value.sorted.object
+    revision.data = AnyKind.Workload { $0.spec.template = patch }.value.sorted.object
     revision.revision = number
     return revision.json
   }

@@ -19,7 +19,7 @@ struct RevisedSet {
     self.head = head
     self.now = now
     let upToDate = history.upToDate(among: Set(pods.lazy.map(\.revisionLabel)))
-    let minReadySeconds = max(0, Common.Workload(object).spec.minReadySeconds)
+    let minReadySeconds = max(0, AnyKind.Workload(object).spec.minReadySeconds)
     self.pods = pods.map { pod in
       SetPod(
         object: pod, isUpdated: upToDate.contains(pod.revisionLabel),

@@ -13,7 +13,7 @@ struct RevisionHistory {
 
   init(of set: StoredObject, revisions: [StoredObject]) {
     self.set = set
-    template = .init(value: Common.Workload(set).spec.template.value.sorted)
+    template = .init(value: AnyKind.Workload(set).spec.template.value.sorted)
     self.revisions = revisions.map { ControllerRevision($0, of: set) }.sorted {
       ($0.number, $0.object.createRevision) < ($1.number, $1.object.createRevision)
     }
@@ -44,11 +44,11 @@ struct RevisionHistory {
       renumbered.revision = number
       return Step([.update(from: known, to: renumbered.json)], guards: [.unchanged(set)])
     }
-    let collisions = Common.Workload(set).status.collisionCount?.asCount ?? 0
+    let collisions = AnyKind.Workload(set).status.collisionCount?.asCount ?? 0
     let hash = TemplateHash.text(of: template.value, collisions: collisions)
     let name = ControllerRevision.name(of: set, hash: hash)
     if let other = view[set.neighbour(.controllerRevision, name)] {
-      var counted = Common.Workload(set)
+      var counted = AnyKind.Workload(set)
       counted.status.collisionCount = collisions + 1
       return Step([.updateStatus(from: set, to: counted.json)], guards: [.unchanged(other)])
     }
@@ -59,7 +59,7 @@ struct RevisionHistory {
   /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest and those whose label
   /// is in use stay, and do not count.
   func trim(keeping labelsInUse: Set<String>) -> [Step] {
-    let limit = Common.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
+    let limit = AnyKind.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
     let unused = revisions.dropLast().filter {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
     }

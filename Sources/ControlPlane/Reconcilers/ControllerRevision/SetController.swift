@@ -98,8 +98,8 @@ extension SetController {
   }
 
   private func report(_ status: JSONObject, of set: StoredObject) -> [Step] {
-    var changed = Common.Workload(set)
-    changed.status = Common.Status(status)
+    var changed = AnyKind.Workload(set)
+    changed.status = AnyKind.Status(status)
     changed.status.observedGeneration = set.meta.generation
     return set.isSame(as: changed.json) ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
   }

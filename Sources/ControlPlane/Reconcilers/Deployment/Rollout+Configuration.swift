@@ -70,7 +70,7 @@ extension Rollout {
     let intent: Intent
     // Data that comes back finds its copy again, and with it its ReplicaSet.
     if let known = own.first(where: { $0.hasData(of: original) }) {
-      var copy = Common.Object(known.object)
+      var copy = AnyKind.Object(known.object)
       copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
       (name, intent) = (known.name, .update(from: known.object, to: copy.json))
     } else {

@@ -91,7 +91,7 @@ struct DesiredPod {
 
   private mutating func nodeLabels() -> JSONValue? {
     guard pod.pod?.demands.choosesNodes == true, let object = read(node) else { return nil }
-    return ["labels": Common.Object(object).metadata.labels.value]
+    return ["labels": AnyKind.Object(object).metadata.labels.value]
   }
 
   private mutating func runtimeHandler() -> JSONValue? {

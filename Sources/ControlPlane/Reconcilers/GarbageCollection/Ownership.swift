@@ -89,7 +89,7 @@ struct Ownership {
 
   /// The object blocks none of its owners any more.
   private func unblocking() -> Plan {
-    var updated = Common.Object(object)
+    var updated = AnyKind.Object(object)
     var owners = updated.metadata.ownerReferences
     for index in owners.indices { owners[index].blockOwnerDeletion = false }
     updated.metadata.ownerReferences = owners

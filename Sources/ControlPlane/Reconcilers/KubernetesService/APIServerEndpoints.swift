@@ -86,7 +86,7 @@ struct APIServerEndpoints {
     _ content: KeyValuePairs<String, JSONValue>
   ) -> Step? {
     let present = view[key]
-    var described = Common.Object(present?.json ?? JSONObject())
+    var described = AnyKind.Object(present?.json ?? JSONObject())
     described.metadata.name = key.name
     described.metadata.namespace = key.namespace
     described.metadata.labels[label.name] = label.value

@@ -139,7 +139,7 @@ struct CloudBalancer {
   // MARK: - The finalizer
 
   private func protect(_ object: StoredObject) -> Plan {
-    var updated = Common.Object(object)
+    var updated = AnyKind.Object(object)
     updated.metadata.finalizers.append(Self.finalizer)
     return Plan([Step([.update(from: object, to: updated.json)])])
   }

@@ -71,7 +71,7 @@ public struct FlowControlReconciler: Reconciler {
     let isThere = view[ObjectKey(.priorityLevel, name: level)] != nil
     let text =
       "This FlowSchema references the PriorityLevelConfiguration object named \"\(level)\" "
-    var updated = Common.Object(schema)
+    var updated = AnyKind.Object(schema)
     updated.status.conditions.set(
       .init(
         "Dangling", isThere ? "False" : "True", isThere ? "Found" : "NotFound",

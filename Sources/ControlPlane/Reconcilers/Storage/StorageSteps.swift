@@ -29,7 +29,7 @@ extension Guard {
 extension Intent {
   /// Takes a finalizer off. An object that is being deleted goes with its last one.
   static func free(_ object: StoredObject, of finalizer: String) -> Intent {
-    var updated = Common.Object(object)
+    var updated = AnyKind.Object(object)
     updated.metadata.finalizers.removeAll { $0 == finalizer }
     return .update(from: object, to: updated.json)
   }

@@ -105,7 +105,7 @@ extension Inquiry {
     let patch = #"[{"op":"remove","path":"/metadata/finalizers/\#(place)"}]"#
     let command = "kubectl patch\(object.namespaceFlag) \(object.title) --type=json -p '\(patch)'"
     let held = "the finalizer \(finalizer) is still set"
-    let writer = Common.Object(object).metadata.managedFields.first {
+    let writer = AnyKind.Object(object).metadata.managedFields.first {
       $0.fieldsV1?["f:metadata"]?["f:finalizers"]?["v:\"\(finalizer)\""] != nil
     }?.manager
     let skipping = "skip the cleanup with: \(command)"

@@ -7,7 +7,7 @@ import Registry
 /// Explains the workloads that keep a number of pods running.
 extension Inquiry {
   func explain(workload: StoredObject) -> Explanation {
-    let (spec, status) = (Common.Workload(workload).spec, Common.Workload(workload).status)
+    let (spec, status) = (AnyKind.Workload(workload).spec, AnyKind.Workload(workload).status)
     let kind = workload.objectKey?.kind
     let replicas =
       kind == .daemonSet ? AppsV1.DaemonSet(workload).status.desiredNumberScheduled : spec.replicas
@@ -51,7 +51,7 @@ extension Inquiry {
 
   /// Explains why a workload is not creating more pods.
   func standstill(of workload: StoredObject, pods: [StoredObject], missing: Int64) -> Explanation {
-    let status = Common.Workload(workload).status
+    let status = AnyKind.Workload(workload).status
     let isUntouched = status.observedGeneration == 0 && pods.isEmpty
     let reconciler = workload.objectKey?.kind.name.lowercased() ?? ""
     let since = isUntouched ? workload.meta.creationTime : nil
@@ -80,7 +80,7 @@ extension Inquiry {
 
   /// Asks admission about one more pod of the template; nil if it would be taken.
   private func refusal(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
-    let template = Common.Workload(workload).spec.template
+    let template = AnyKind.Workload(workload).spec.template
     let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload).json
     var registry = ObjectRegistry(writer: "why")
     registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty

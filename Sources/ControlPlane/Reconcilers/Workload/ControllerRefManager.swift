@@ -83,14 +83,14 @@ extension StoredObject {
 extension JSONObject {
   /// Returns the object without an owner.
   func without(owner uid: String) -> JSONObject {
-    var object = Common.Object(self)
+    var object = AnyKind.Object(self)
     object.metadata.ownerReferences.removeAll { $0.uid == uid }
     return object.json
   }
 
   /// Returns the object with exactly one reference to an owner.
   func adding(owner: OwnerReference) -> JSONObject {
-    var object = Common.Object(without(owner: owner.uid))
+    var object = AnyKind.Object(without(owner: owner.uid))
     object.metadata.ownerReferences.append(owner.view)
     return object.json
   }

@@ -4,6 +4,6 @@ import Objects
 extension ObjectKey {
   /// An object that has only this name and namespace.
   var emptyObject: JSONObject {
-    Common.Object { $0.metadata = .init { ($0.name, $0.namespace) = (name, namespace) } }.json
+    AnyKind.Object { $0.metadata = .init { ($0.name, $0.namespace) = (name, namespace) } }.json
   }
 }

@@ -15,7 +15,7 @@ struct PodControl {
 
   /// The most objects that one plan creates from the owner's templates, which can be large.
   var creationsMax: Int {
-    min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: Common.Workload(owner).spec.value).bytes)
+    min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: AnyKind.Workload(owner).spec.value).bytes)
   }
 
   init(of owner: StoredObject) { self.owner = owner }
@@ -47,7 +47,7 @@ struct PodControl {
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision
       else { return true }
-      return selector.matches(Common.Object(object).metadata.labels.dictionary)
+      return selector.matches(AnyKind.Object(object).metadata.labels.dictionary)
     }
     guard kept.count < steps.count else { return steps }
     let message =

@@ -30,7 +30,7 @@ extension LabelSelector {
   /// Reads a workload's `spec.selector`. Returns nil if it is invalid, selects everything, or does
   /// not select the workload's own template, since such a workload would create pods forever.
   init?(ofWorkload workload: StoredObject) {
-    let template = Common.Workload(workload).spec.template
+    let template = AnyKind.Workload(workload).spec.template
     self = workload.selector
     guard !template.isEmpty, !isEverything, matches(template.metadata.labels.dictionary) else {
       return nil

@@ -22,7 +22,7 @@ struct WorkloadScale {
   init(of object: StoredObject, in view: ClusterView) throws(Missing) {
     guard let kind = object.objectKey?.kind, kind.isCustom else {
       (path, selector) = (Self.usualPath, LabelSelector(ofWorkload: object))
-      replicas = Common.Workload(object).spec.replicas?.asCount ?? 1
+      replicas = AnyKind.Workload(object).spec.replicas?.asCount ?? 1
       return
     }
     guard let custom = view.types[kind]?.kind(of: object.json)?.custom,

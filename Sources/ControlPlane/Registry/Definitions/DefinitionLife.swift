@@ -53,7 +53,7 @@ public enum DefinitionLife {
     let group = view.types.definitions(in: definition.group).map(\.definition)
     let outcome = NameClaims(against: definition, in: group).outcome(for: definition)
     let before = definition.object.json
-    var updated = Common.Object(before)
+    var updated = AnyKind.Object(before)
     for condition in approval(of: definition) + statements(outcome, of: definition) {
       updated.status.conditions.set(condition, at: now)
     }
@@ -148,7 +148,7 @@ public enum DefinitionLife {
     _ status: String, _ reason: String, _ message: String, in definition: inout JSONObject,
     at now: WallTime
   ) {
-    var updated = Common.Object(definition)
+    var updated = AnyKind.Object(definition)
     updated.status.conditions.set(.init("Terminating", status, reason, message), at: now)
     definition = updated.json
   }

@@ -29,7 +29,7 @@ public enum APIRegistrationV1 {
   public struct APIServiceStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
   }
 
   public struct ServiceReference: ObjectView {

@@ -38,7 +38,7 @@ public enum AppsV1 {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var collisionCount: Int64? { get { json[optionalInt32: "collisionCount"] } set { json[optionalInt32: "collisionCount"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var currentNumberScheduled: Int64 { get { json[int32: "currentNumberScheduled", omitsEmpty: false] } set { json[int32: "currentNumberScheduled", omitsEmpty: false] = newValue } }
     public var desiredNumberScheduled: Int64 { get { json[int32: "desiredNumberScheduled", omitsEmpty: false] } set { json[int32: "desiredNumberScheduled", omitsEmpty: false] = newValue } }
     public var numberAvailable: Int64 { get { json[int32: "numberAvailable"] } set { json[int32: "numberAvailable"] = newValue } }
@@ -84,7 +84,7 @@ public enum AppsV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var availableReplicas: Int64 { get { json[int32: "availableReplicas"] } set { json[int32: "availableReplicas"] = newValue } }
     public var collisionCount: Int64? { get { json[optionalInt32: "collisionCount"] } set { json[optionalInt32: "collisionCount"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var observedGeneration: Int64 { get { json[int64: "observedGeneration"] } set { json[int64: "observedGeneration"] = newValue } }
     public var readyReplicas: Int64 { get { json[int32: "readyReplicas"] } set { json[int32: "readyReplicas"] = newValue } }
     public var replicas: Int64 { get { json[int32: "replicas"] } set { json[int32: "replicas"] = newValue } }
@@ -123,7 +123,7 @@ public enum AppsV1 {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var availableReplicas: Int64 { get { json[int32: "availableReplicas"] } set { json[int32: "availableReplicas"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var fullyLabeledReplicas: Int64 { get { json[int32: "fullyLabeledReplicas"] } set { json[int32: "fullyLabeledReplicas"] = newValue } }
     public var observedGeneration: Int64 { get { json[int64: "observedGeneration"] } set { json[int64: "observedGeneration"] = newValue } }
     public var readyReplicas: Int64 { get { json[int32: "readyReplicas"] } set { json[int32: "readyReplicas"] = newValue } }
@@ -196,7 +196,7 @@ public enum AppsV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var availableReplicas: Int64 { get { json[int32: "availableReplicas", omitsEmpty: false] } set { json[int32: "availableReplicas", omitsEmpty: false] = newValue } }
     public var collisionCount: Int64? { get { json[optionalInt32: "collisionCount"] } set { json[optionalInt32: "collisionCount"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var currentReplicas: Int64 { get { json[int32: "currentReplicas"] } set { json[int32: "currentReplicas"] = newValue } }
     public var currentRevision: String { get { json[string: "currentRevision"] } set { json[string: "currentRevision"] = newValue } }
     public var observedGeneration: Int64 { get { json[int64: "observedGeneration"] } set { json[int64: "observedGeneration"] = newValue } }

@@ -90,7 +90,7 @@ public enum AutoscalingV2 {
   public struct HorizontalPodAutoscalerStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var currentMetrics: [AutoscalingV2.MetricStatus] { get { json[views: "currentMetrics", omitsEmpty: false] } set { json[views: "currentMetrics", omitsEmpty: false] = newValue } }
     public var currentReplicas: Int64 { get { json[int32: "currentReplicas"] } set { json[int32: "currentReplicas"] = newValue } }
     public var desiredReplicas: Int64 { get { json[int32: "desiredReplicas", omitsEmpty: false] } set { json[int32: "desiredReplicas", omitsEmpty: false] = newValue } }

@@ -73,7 +73,7 @@ public enum BatchV1 {
     public var active: Int64 { get { json[int32: "active"] } set { json[int32: "active"] = newValue } }
     public var completedIndexes: String { get { json[string: "completedIndexes"] } set { json[string: "completedIndexes"] = newValue } }
     public var completionTime: WallTime? { get { json[time: "completionTime"] } set { json[time: "completionTime"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var failed: Int64 { get { json[int32: "failed"] } set { json[int32: "failed"] = newValue } }
     public var failedIndexes: String? { get { json[optionalString: "failedIndexes"] } set { json[optionalString: "failedIndexes"] = newValue } }
     public var ready: Int64? { get { json[optionalInt32: "ready"] } set { json[optionalInt32: "ready"] = newValue } }

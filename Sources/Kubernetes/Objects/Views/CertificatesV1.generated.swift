@@ -31,6 +31,6 @@ public enum CertificatesV1 {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var certificate: String { get { json[string: "certificate"] } set { json[string: "certificate"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
   }
 }

@@ -1,7 +1,7 @@
 public import Base
 import JSON
 
-public typealias Condition = Common.Condition
+public typealias Condition = AnyKind.Condition
 
 extension Condition {
   public init(_ type: String, _ status: String, _ reason: String, _ message: String) {

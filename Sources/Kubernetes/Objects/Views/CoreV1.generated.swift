@@ -519,7 +519,7 @@ public enum CoreV1 {
   public struct NamespaceStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var phase: String { get { json[string: "phase"] } set { json[string: "phase"] = newValue } }
   }
 
@@ -627,7 +627,7 @@ public enum CoreV1 {
     public var addresses: [CoreV1.NodeAddress] { get { json[views: "addresses"] } set { json[views: "addresses"] = newValue } }
     public var allocatable: ResourceList { get { json[resources: "allocatable"] } set { json[resources: "allocatable"] = newValue } }
     public var capacity: ResourceList { get { json[resources: "capacity"] } set { json[resources: "capacity"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var config: CoreV1.NodeConfigStatus? { get { json[optionalObject: "config"].map { .init($0) } } set { json[optionalObject: "config"] = newValue?.json } }
     public var daemonEndpoints: CoreV1.NodeDaemonEndpoints { get { .init(json[object: "daemonEndpoints"]) } set { json[object: "daemonEndpoints"] = newValue.json } }
     public var features: CoreV1.NodeFeatures? { get { json[optionalObject: "features"].map { .init($0) } } set { json[optionalObject: "features"] = newValue?.json } }
@@ -721,7 +721,7 @@ public enum CoreV1 {
     public var allocatedResourceStatuses: StringMap { get { json[map: "allocatedResourceStatuses"] } set { json[map: "allocatedResourceStatuses"] = newValue } }
     public var allocatedResources: ResourceList { get { json[resources: "allocatedResources"] } set { json[resources: "allocatedResources"] = newValue } }
     public var capacity: ResourceList { get { json[resources: "capacity"] } set { json[resources: "capacity"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var currentVolumeAttributesClassName: String? { get { json[optionalString: "currentVolumeAttributesClassName"] } set { json[optionalString: "currentVolumeAttributesClassName"] = newValue } }
     public var modifyVolumeStatus: CoreV1.ModifyVolumeStatus? { get { json[optionalObject: "modifyVolumeStatus"].map { .init($0) } } set { json[optionalObject: "modifyVolumeStatus"] = newValue?.json } }
     public var phase: String { get { json[string: "phase"] } set { json[string: "phase"] = newValue } }
@@ -941,7 +941,7 @@ public enum CoreV1 {
   public struct PodStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var containerStatuses: [CoreV1.ContainerStatus] { get { json[views: "containerStatuses"] } set { json[views: "containerStatuses"] = newValue } }
     public var ephemeralContainerStatuses: [CoreV1.ContainerStatus] { get { json[views: "ephemeralContainerStatuses"] } set { json[views: "ephemeralContainerStatuses"] = newValue } }
     public var hostIP: String { get { json[string: "hostIP"] } set { json[string: "hostIP"] = newValue } }
@@ -1175,7 +1175,7 @@ public enum CoreV1 {
   public struct ServiceStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var loadBalancer: CoreV1.LoadBalancerStatus { get { .init(json[object: "loadBalancer"]) } set { json[object: "loadBalancer"] = newValue.json } }
   }
 

@@ -198,6 +198,6 @@ public enum NetworkingV1 {
   public struct ServiceCIDRStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
   }
 }

@@ -26,7 +26,7 @@ public enum PolicyV1 {
   public struct PodDisruptionBudgetStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var currentHealthy: Int64 { get { json[int32: "currentHealthy", omitsEmpty: false] } set { json[int32: "currentHealthy", omitsEmpty: false] = newValue } }
     public var desiredHealthy: Int64 { get { json[int32: "desiredHealthy", omitsEmpty: false] } set { json[int32: "desiredHealthy", omitsEmpty: false] = newValue } }
     public var disruptedPods: JSONObject? { get { json[optionalObject: "disruptedPods"] } set { json[optionalObject: "disruptedPods"] = newValue } }

@@ -66,7 +66,7 @@ def view_type(field: Field, types: dict[str, list[Field]], listed: set[str]) -> 
     """Returns the type of the field or of its elements, if that type gets a view."""
     name = field.type.removeprefix("[]")
     if field.name == "conditions" and field.type.startswith("[]"):
-        return "common.Condition"
+        return "any.kind.Condition"
     return name if types.get(name) and (name in listed or not re.search("VolumeSource$", name)) else None
 
 

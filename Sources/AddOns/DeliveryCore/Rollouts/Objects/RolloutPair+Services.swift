@@ -26,7 +26,7 @@ extension RolloutPair {
   {
     var seen: Set<StoreKey> = []
     return workloads.flatMap { workload in
-      let labels = Common.Workload(workload).spec.template.metadata.labels.dictionary
+      let labels = AnyKind.Workload(workload).spec.template.metadata.labels.dictionary
       return cache.view.objects(.service, in: workload.meta.namespace, selecting: labels)
     }.filter { seen.insert($0.key).inserted }
   }

@@ -75,7 +75,7 @@ struct Remedies {
     for workload in scalable.flatMap({ view.objects($0) }) where workload.meta.controller == nil {
       let pods = view.pods(of: workload).filter(\.isActivePod)
       guard !pods.contains(where: { $0.key == trial.pod.key }),
-        let wanted = Common.Workload(workload).spec.replicas.map(Int.init),
+        let wanted = AnyKind.Workload(workload).spec.replicas.map(Int.init),
         let gone = departuresNeeded(of: inOrderOfDeletion(pods, of: workload)),
         pods.count - gone < wanted
       else { continue }

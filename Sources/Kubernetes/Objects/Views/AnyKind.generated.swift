@@ -4,7 +4,7 @@
 public import Base
 public import JSON
 
-public enum Common {
+public enum AnyKind {
   public struct Condition: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -25,14 +25,14 @@ public enum Common {
     public var apiVersion: String { get { json[string: "apiVersion"] } set { json[string: "apiVersion"] = newValue } }
     public var kind: String { get { json[string: "kind"] } set { json[string: "kind"] = newValue } }
     public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
-    public var status: Common.Status { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
+    public var status: AnyKind.Status { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
   }
 
   public struct Status: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var collisionCount: Int64? { get { json[optionalInt32: "collisionCount"] } set { json[optionalInt32: "collisionCount"] = newValue } }
-    public var conditions: [Common.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
+    public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var observedGeneration: Int64 { get { json[int64: "observedGeneration"] } set { json[int64: "observedGeneration"] = newValue } }
     public var replicas: Int64 { get { json[int32: "replicas"] } set { json[int32: "replicas"] = newValue } }
   }
@@ -41,8 +41,8 @@ public enum Common {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var metadata: MetaV1.ObjectMeta { get { .init(json[object: "metadata"]) } set { json[object: "metadata"] = newValue.json } }
-    public var spec: Common.WorkloadSpec { get { .init(json[object: "spec"]) } set { json[object: "spec"] = newValue.json } }
-    public var status: Common.Status { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
+    public var spec: AnyKind.WorkloadSpec { get { .init(json[object: "spec"]) } set { json[object: "spec"] = newValue.json } }
+    public var status: AnyKind.Status { get { .init(json[object: "status"]) } set { json[object: "status"] = newValue.json } }
   }
 
   public struct WorkloadSpec: ObjectView {
