@@ -3,7 +3,7 @@ public import KubeClientCore
 
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///
-/// To add one, define it in a file of the folder `Catalog` and list it in `AddOn.all`.
+/// To add one, define it in a file of the directory `Catalog` and list it in `AddOn.all`.
 public struct AddOn: Sendable {
   public let name: String
   /// The version is raised whenever the bundle changes, so that users see what is out of date.

@@ -233,7 +233,7 @@ public struct ClusterView: Sendable {
   // MARK: - Following the store
 
   /// Takes a new or changed object; gives the one that it replaces. A change that moves the object
-  /// in no index replaces it in its places. `time`: when it was seen; nil where nobody watches.
+  /// in no index replaces it in its places. `time`: when it was seen; nil if nobody watches.
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
     let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)

@@ -2,7 +2,7 @@ public import Base
 
 /// Bugs in the control plane that the simulator must find.
 public enum PlantedBug: String, PlantableBug {
-  /// No Txn compares the component's election key.
+  /// No transaction compares the component's election key.
   case noFence = "no-fence"
   /// The fence looks at the component's own key alone, not at older candidates'.
   case fenceWithoutRange = "fence-without-range"
@@ -10,7 +10,7 @@ public enum PlantedBug: String, PlantableBug {
   case planBeforeOwnCommit = "plan-before-own-commit"
   /// A new leader plans without reading how far the store is.
   case staleAfterWinning = "stale-after-winning"
-  /// Two new pods are written in one Txn.
+  /// Two new pods are written in one transaction.
   case twoPodsInOneTxn = "two-pods-in-one-txn"
   /// An informer drops an event now and then.
   case lostWatchEvent = "lost-watch-event"

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// A Txn under way.
+/// A transaction under way.
 struct Commit: Hashable, Sendable {
   let reconciler: Int
   let term: UInt64

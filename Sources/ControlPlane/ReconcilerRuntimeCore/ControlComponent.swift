@@ -25,7 +25,7 @@ public struct ControlComponent: Core, Sendable {
     /// What a process that is known to be dead stood under, and that nobody else ever will: ended
     /// at the start, so that others need not wait until it lapses.
     public var formerLease: Int64?
-    /// Txns under way at once of one reconciler, for plans whose steps are independent.
+    /// transactions under way at once of one reconciler, for plans whose steps are independent.
     public var commitsMax = 64
     /// How much later than the leader's process a standby plans what elects nobody: long enough
     /// that it then finds it done, short beside a lease.
@@ -259,8 +259,8 @@ public struct ControlComponent: Core, Sendable {
 
   // MARK: - The end
 
-  /// The candidates go with their lease, so that a standby acts at once. A Txn under way is carried
-  /// out before that or refused by its fence.
+  /// The candidates go with their lease, so that a standby acts at once. A transaction under way is
+  /// carried out before that or refused by its fence.
   private mutating func stop() {
     for watch in informers.compactMap(\.watch) { emit(.store(.cancelWatch(watch))) }
     for index in hosted.indices { hosted[index].retire() }

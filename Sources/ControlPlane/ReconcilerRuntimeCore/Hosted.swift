@@ -50,7 +50,7 @@ struct Hosted: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  /// Whether a key may be planned now, with so many Txns under way at most.
+  /// Whether a key may be planned now, with so many transactions under way at most.
   func mayPlan(commitsMax: Int) -> Bool { isActing && queue.depth > 0 && inFlight < commitsMax }
 
   /// Whether no key is ready or due, and no write is in flight.

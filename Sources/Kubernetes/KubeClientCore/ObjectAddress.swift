@@ -51,7 +51,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }
 
-  /// Tells whether both name one object, though perhaps in different versions of its group.
+  /// Returns whether both name one object, though perhaps in different versions of its group.
   public func isSameObject(as other: ObjectAddress) -> Bool {
     (group, kind, namespace, name) == (other.group, other.kind, other.namespace, other.name)
   }

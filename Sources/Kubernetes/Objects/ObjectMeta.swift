@@ -16,7 +16,7 @@ public final class ObjectMeta: Sendable {
   public let owners: [OwnerReference]
   public let finalizers: [String]
   public let creationTime: WallTime?
-  /// Set: the object is on its way out.
+  /// Set: the object is being deleted.
   public let deletionTime: WallTime?
   public let deletionGraceSeconds: Int64?
 

@@ -11,7 +11,7 @@ public final class StoredObject: Sendable {
   public let modRevision: Int64
   /// The lease that the key ends with; 0 for none.
   public let lease: Int64
-  /// The text that `json` was read from, for who hands it on; nil where nobody does.
+  /// The text that `json` was read from, for who hands it on; nil if nobody does.
   /// A record under `/network/` is not JSON, and has these bytes alone.
   public let value: Bytes?
   private let state: State
@@ -22,7 +22,7 @@ public final class StoredObject: Sendable {
   }
 
   /// `keepsTree`: false only where `value` is the text that `json` was read from. The object then
-  /// holds that text alone, a fourth of the memory, and each look at `json` reads it anew.
+  /// holds that text alone, a fourth of the memory, and each look at `json` reads it again.
   public init(
     key: StoreKey, json: JSONObject, createRevision: Int64, modRevision: Int64, lease: Int64 = 0,
     value: Bytes? = nil, keepsTree: Bool = true
@@ -36,7 +36,7 @@ public final class StoredObject: Sendable {
     state = .read(ObjectContent(json, at: key, keepsTree: keepsTree))
   }
 
-  /// An object whose text is read when somebody first asks for more than its ties; nil where the
+  /// An object whose text is read when somebody first asks for more than its ties; nil if the
   /// text is to be read at once, since it may be none of an object's.
   public init?(
     key: StoreKey, unread value: Bytes, createRevision: Int64, modRevision: Int64, lease: Int64,

@@ -75,7 +75,7 @@ public final class MarathonServer: FrontService {
     controller.decisions.answer(request, from: controller.cache, now: Machine.wallTime())
   }
 
-  /// A conflict says that the cache was behind, so the request is decided anew a few times.
+  /// A conflict says that the cache was behind, so the request is decided again a few times.
   private func beginChange(retries: Int = 3) {
     guard let request = changes.first?.request else { return }
     let (answer, server) = (answer(request), LoopBound(self, on: loop))

@@ -13,7 +13,7 @@ struct NodeAuthorizer {
   let node: String
   let view: ClusterView
 
-  /// Rules that are the same for every node.
+  /// Rules that are the same forevery node.
   private static let rules = [
     PolicyRule(
       verbs: ["create"], groups: ["authentication.k8s.io"], resources: ["tokenreviews"]),
@@ -32,7 +32,7 @@ struct NodeAuthorizer {
       verbs: ["get", "list", "watch"], groups: ["node.k8s.io"], resources: ["runtimeclasses"]),
   ]
 
-  /// Why not, perhaps in no words; nil where it may. `selector`: a list's or a watch's for fields.
+  /// Why not, perhaps in no words; nil if it may. `selector`: a list's or a watch's for fields.
   func refusal(of attributes: AccessAttributes, selector: String?) -> String? {
     guard case .resource(let asked) = attributes.target else { return "" }
     let verb = attributes.verb
@@ -218,7 +218,7 @@ enum VolumeSecrets {
 }
 
 extension UserInfo {
-  /// The node that the user speaks for (auth/nodeidentifier); nil for everybody else.
+  /// The node that the user speaks for (auth/nodeidentifier); nil foreverybody else.
   var node: String? {
     guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
       return nil

@@ -84,7 +84,7 @@ struct NodeRestriction {
     }
   }
 
-  /// Why the pod's owners are not the node itself; nil where they are. Else a node could give its
+  /// Why the pod's owners are not the node itself; nil if they are. Else a node could give its
   /// pod to a ReplicaSet, which would delete a real one for it.
   private func wrongOwner(of pod: JSONObject) -> String? {
     let owners = pod["metadata"]?["ownerReferences"]?.array ?? []

@@ -63,7 +63,7 @@ struct ObjectCache: Sendable {
   /// What the cache has been told: the window has the same at its end.
   struct Movement: Sendable {
     var changes: [ObjectChange]
-    /// Listed anew: what happened between is not known step by step, and the window begins here.
+    /// Listed again: what happened between is not known step by step, and the window begins here.
     var isJump = false
   }
 
@@ -161,7 +161,7 @@ struct ObjectCache: Sendable {
     past = PastReader(upTo: window.startRevision, view, into: empty)
   }
 
-  /// Begins to read what happened before the view; nil where nothing did.
+  /// Begins to read what happened before the view; nil if nothing did.
   mutating func beginPast(_ watch: StoreWatchID) -> WatchCreateRequest? {
     readPast(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
   }

@@ -114,7 +114,7 @@ extension StoredObject {
 }
 
 extension ObjectKey {
-  /// Reads a reference to a claim. Returns nil where no claim can have that name.
+  /// Reads a reference to a claim. Returns nil if no claim can have that name.
   public init?(claim reference: CoreV1.ObjectReference) {
     guard let key = PodSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
     else {

@@ -16,7 +16,7 @@ struct AutoscalerFailure: Error, Equatable {
 /// that no sum of them overflows.
 struct ResourceMetric {
   let resource: String
-  /// Nil where all containers of a pod count.
+  /// Nil if all containers of a pod count.
   let container: String?
   let target: Target
 
@@ -68,7 +68,7 @@ struct ResourceMetric {
       "FailedGet\(type)Metric", "failed to get \(resource) \(measure): \(cause)")
   }
 
-  /// Nil where the container does not run, or the resource is not measured.
+  /// Nil if the container does not run, or the resource is not measured.
   func amount(of pod: PodUsage) -> Int128? {
     let counted = pod.containers.filter { container == nil || $0.key == container }.values
     guard !counted.isEmpty, resource == "cpu" || resource == "memory" else { return nil }

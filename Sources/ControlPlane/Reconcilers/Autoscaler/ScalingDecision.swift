@@ -51,7 +51,7 @@ struct ScalingDecision {
       : (spec.minReplicas, "Current number of replicas below Spec.MinReplicas")
   }
 
-  /// Nil where the metrics allow no decision.
+  /// Nil if the metrics allow no decision.
   private mutating func size(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
     let pods = target.pods(in: view)
     guard isAlone(among: target.autoscalers(of: pods, in: view)) else { return nil }

@@ -11,7 +11,7 @@ enum SignerPolicy {
   /// whatever the second says. It matters where they share the users' CA.
   private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
-  /// Returns nil where the signer may certify these names for these usages.
+  /// Returns nil if the signer may certify these names for these usages.
   static func objection(
     of signer: SigningRequest.Signer, to names: RequestedNames, usages: [String]
   ) -> String? {

@@ -19,7 +19,7 @@ extension SigningRequest {
     return [.object(key)]
   }
 
-  /// Finds the request that a key names, unless it is on its way out.
+  /// Finds the request that a key names, unless it is being deleted.
   static func stored(at key: WorkKey, in view: ClusterView) -> StoredObject? {
     guard case .key(.object(let key)) = key, key.kind == .certificateSigningRequest,
       let stored = view[key], !stored.meta.isBeingDeleted

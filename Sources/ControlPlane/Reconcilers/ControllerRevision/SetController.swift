@@ -10,7 +10,7 @@ import Registry
 ///
 ///     adopt and release --> record the template --> pods --> status --> trim the history
 protocol SetController: WorkloadController {
-  /// Tells whether a pod whose labels match can belong to the set.
+  /// Returns whether a pod whose labels match can belong to the set.
   func admits(_ pod: StoredObject, to set: StoredObject) -> Bool
   func decide(for set: RevisedSet, in view: ClusterView, context: inout PlanContext) -> SetDecision
   /// Returns the status of a set that waits for its pods to go, or nil to leave it as it is. Its
@@ -85,7 +85,7 @@ extension SetController {
     return Plan(steps)
   }
 
-  /// Returns nil for a set that is malformed or on its way out.
+  /// Returns nil for a set that is malformed or being deleted.
   private func custody(
     by set: StoredObject, in view: ClusterView
   ) -> (selector: LabelSelector, revisions: ControllerRefManager, pods: ControllerRefManager)? {

@@ -7,8 +7,8 @@ public import ReconcilerKit
 /// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
 /// cronjob controller).
 ///
-/// A Job is made in the Txn that sets `lastScheduleTime`, so no start happens twice, even if its
-/// Job is gone at once. Of any number of missed starts only the latest is made up for.
+/// A Job is made in the transaction that sets `lastScheduleTime`, so no start happens twice, even
+/// if its Job is gone at once. Of any number of missed starts only the latest is made up for.
 public struct CronJobReconciler: WorkloadController {
   public let name = "cronjob"
   public let kind = Kind.cronJob

@@ -29,7 +29,7 @@ struct ConfigurationCopy {
     return copies.sorted { $0.version < $1.version }
   }
 
-  /// Tells whether an object says that it is a copy of this source.
+  /// Returns whether an object says that it is a copy of this source.
   static func isCopy(_ object: StoredObject, of source: ConfigurationPins.Source) -> Bool {
     !object.meta.isBeingDeleted && object.meta.annotations[sourceAnnotation] == source.name
   }

@@ -10,7 +10,7 @@ public import ReconcilerKit
 ///                    ReplicaSets of older templates      shrink, and are kept for rollbacks
 ///
 /// Stricter than Kubernetes: at every revision of the store the pods of all its ReplicaSets that
-/// are not on their way out are at most `replicas` and the surge, unless it is steered.
+/// are not being deleted are at most `replicas` and the surge, unless it is steered.
 public struct DeploymentReconciler: WorkloadController {
   public let name = "deployment"
   public let kind = Kind.deployment

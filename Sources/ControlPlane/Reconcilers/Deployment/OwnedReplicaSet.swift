@@ -43,7 +43,7 @@ struct OwnedReplicaSet {
   var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
   var template: CoreV1.PodTemplateSpec { AppsV1.ReplicaSet(object).spec.template }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
-  /// It asks for pods, and gets them: one on its way out gets none.
+  /// It asks for pods, and gets them: one being deleted gets none.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }
   /// `deployment.kubernetes.io/desired-replicas`: the Deployment's number that it was sized for.
   var desired: Int64? { annotated(RolloutAnnotation.desiredReplicas) }

@@ -38,7 +38,7 @@ extension Rollout {
     return nil
   }
 
-  /// Tells whether a template pins a copy that is gone, so that its pods could not start.
+  /// Returns whether a template pins a copy that is gone, so that its pods could not start.
   func hasLostCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
     ConfigurationPins(of: template).copies.contains { !holds($0.value, for: $0.key) }
   }

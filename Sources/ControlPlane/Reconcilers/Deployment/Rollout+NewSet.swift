@@ -60,7 +60,7 @@ extension Rollout {
   }
 
   /// The newest set with the Deployment's annotations and the highest revision: an old template
-  /// that comes back is a rollback to it (deploymentutil.SetNewReplicaSetAnnotations). Nil where
+  /// that comes back is a rollback to it (deploymentutil.SetNewReplicaSetAnnotations). Nil if
   /// all is so already.
   func renewal(of set: OwnedReplicaSet) -> Step? {
     let before = set.object.meta.annotations

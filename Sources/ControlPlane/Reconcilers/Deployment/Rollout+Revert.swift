@@ -5,13 +5,13 @@ import ReconcilerKit
 /// Takes back a rollout that is late, for a Deployment that asks for it.
 ///
 /// The set whose rollout was complete last bears a mark. A revert takes that mark off in its own
-/// Txn, and only a complete rollout gives it again: two broken revisions never take turns.
+/// transaction, and only a complete rollout gives it again: two broken revisions never take turns.
 extension Rollout {
   private var fallbacks: [OwnedReplicaSet] {
     sets.filter { $0.object.meta.annotations[RolloutAnnotation.fallback] != nil }
   }
 
-  /// Moves the mark by one write; nil where it is in its place.
+  /// Moves the mark by one write; nil if it is in its place.
   func fallbackNote() -> Step? {
     guard spec.wishes.reverts else { return fallbacks.first.map { Step([marking($0, false)]) } }
     guard let proven else { return nil }

@@ -152,7 +152,7 @@ extension Rollout {
     }
   }
 
-  /// More of them than a Txn has room for are not guarded.
+  /// More of them than a transaction has room for are not guarded.
   private static let guardsMax = 40
 
   /// That the pods which cost nothing, since they are not ready, have not become ready meanwhile:

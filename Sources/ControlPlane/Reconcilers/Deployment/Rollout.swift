@@ -64,7 +64,7 @@ struct Rollout {
     return set.isObserved ? counted : nil
   }
 
-  /// The revision that the view must reach before it tells all pods of a set on its way out; nil
+  /// The revision that the view must reach before it tells all pods of a set being deleted; nil
   /// where it has.
   var awaits: Int64? {
     let revision = sets.filter(\.isBeingDeleted).map(\.object.modRevision).max() ?? 0
@@ -75,7 +75,7 @@ struct Rollout {
   /// may have; nil while nobody can say.
   ///
   /// Kubernetes counts what the sets ask for, so that pods which a set has not yet deleted come on
-  /// top of the surge. Here they count until they are on their way out.
+  /// top of the surge. Here they count until they are being deleted.
   func room(for place: Int?) -> Int64? {
     var room = spec.podsMax
     for index in sets.indices {
@@ -121,7 +121,7 @@ struct Rollout {
     func kept(at replicas: Int64) -> Int64 { max(0, available - max(0, ready - replicas)) }
   }
 
-  /// Pods of old sets that have not ended, those on their way out too.
+  /// Pods of old sets that have not ended, those being deleted too.
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
@@ -133,7 +133,7 @@ struct Rollout {
 
   // MARK: - Steps
 
-  /// Sets a set's size, and notes what it was sized for; nil where both are so already.
+  /// Sets a set's size, and notes what it was sized for; nil if both are so already.
   func scaling(
     _ set: OwnedReplicaSet, to replicas: Int64, guards: [Guard] = []
   ) -> Step? {

@@ -32,7 +32,8 @@ struct DesiredPod {
   private static let unsentAnnotations = [
     "kubectl.kubernetes.io/last-applied-configuration", Scheduler.verdictsAnnotation,
   ]
-  /// A claim costs two of a Txn's 128 compares. Each write is followed by a plan for the rest.
+  /// A claim costs two of a transaction's 128 compares. Each write is followed by a plan for the
+  /// rest.
   private static let claimsPerStepMax = 30
 
   /// `told` is the value that the node has so far.

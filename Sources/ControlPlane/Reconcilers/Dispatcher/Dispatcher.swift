@@ -2,7 +2,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Tells each node which pods it must run: for every bound pod the key
+/// Tells each node which pods it must run: forevery bound pod the key
 /// `/nodes/<node>/desired/pods/<uid>` equals what the node needs of it (`DesiredPod`), and the node
 /// may read the ConfigMaps and Secrets that the pod names (`Grants`).
 ///
@@ -53,7 +53,7 @@ public struct Dispatcher: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  /// The desired key of a pod; nil where it is bound to no node.
+  /// The desired key of a pod; nil if it is bound to no node.
   private static func place(of pod: StoredObject) -> StoreKey? {
     guard let node = pod.pod?.node, !node.isEmpty else { return nil }
     let place = StoreKey.desiredPod(node: node, uid: pod.meta.uid)

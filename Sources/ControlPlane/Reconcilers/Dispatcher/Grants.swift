@@ -5,8 +5,8 @@ import ReconcilerKit
 
 /// The keys by which the store lets a node read the ConfigMaps and Secrets that its pods name.
 ///
-/// A grant is given in the Txn that tells the node of a pod. Its value names the pods that need it,
-/// so a copy of the dispatcher that has not seen the newest of them cannot take it back.
+/// A grant is given in the transaction that tells the node of a pod. Its value names the pods that
+/// need it, so a copy of the dispatcher that has not seen the newest of them cannot take it back.
 ///
 /// The root certificates are public, and every pod names them. Their grant has no value, so that
 /// pods do not contend for it, and it stays as long as its node and its namespace do.
@@ -14,7 +14,8 @@ struct Grants {
   let node: String
   let view: ClusterView
 
-  /// A Txn holds 128 compares. A pod's further grants follow by themselves, each in its own Txn.
+  /// A transaction holds 128 compares. A pod's further grants follow by themselves, each in its own
+  /// transaction.
   private static let perStepMax = 60
 
   /// The grants that are to be written together with a desired pod.

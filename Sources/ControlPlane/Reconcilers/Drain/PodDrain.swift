@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Tells whether an ending pod must wait for the proxies, and how far it has left its Services.
+/// Returns whether an ending pod must wait for the proxies, and how far it has left its Services.
 struct PodDrain {
   let pod: StoredObject
   let view: ClusterView
@@ -19,7 +19,7 @@ struct PodDrain {
   private static let acknowledgingNodesMax = 100
   private static let fixedSeconds: Int64 = 1
 
-  /// The longest time that the pod is to wait; nil where waiting would spare no connection.
+  /// The longest time that the pod is to wait; nil if waiting would spare no connection.
   var seconds: Int64? {
     guard pod.meta.isBeingDeleted, pod.pod?.isReady == true, isProxied else { return nil }
     return asksProxies ? Self.secondsMax : Self.fixedSeconds
@@ -31,7 +31,7 @@ struct PodDrain {
 
   var asksProxies: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
 
-  /// Tells whether the records of all its Services know that it ends.
+  /// Returns whether the records of all its Services know that it ends.
   ///
   /// A ready pod must be listed as terminating. If it is not listed at all, the record that brings
   /// it in may still be on its way.
@@ -43,7 +43,7 @@ struct PodDrain {
     }
   }
 
-  /// Tells whether the kernel of every live proxy holds this revision.
+  /// Returns whether the kernel of every live proxy holds this revision.
   func isAcknowledged(_ revision: Int64) -> Bool {
     view.members(of: .proxyReports).allSatisfy {
       !hasNode($0) || ProxyReport($0.json).acknowledged >= revision

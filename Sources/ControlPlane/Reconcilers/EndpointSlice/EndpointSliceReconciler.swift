@@ -60,7 +60,7 @@ public struct EndpointSliceReconciler: Reconciler {
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }
     guard let pods = ServicePods(service) else {
       // The slices of a former selector carry the traffic until others are there. Kubernetes keeps
-      // them for ever, and so sends clients to pods that are gone.
+      // them forever, and so sends clients to pods that are gone.
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }

@@ -21,7 +21,7 @@ public struct GarbageCollector: Reconciler {
 
   /// Dependents dealt with in one plan of their owner.
   static let dependentsPerPlanMax = 500
-  /// Owners that are found to be gone in one Txn, of its 128 operations.
+  /// Owners that are found to be gone in one transaction, of its 128 operations.
   static let goneOwnersMax = 32
 
   static let foreground = "foregroundDeletion"

@@ -50,7 +50,7 @@ struct Ownership {
 
   var plan: Plan {
     if gone.isEmpty && waiting.isEmpty { return .nothing }
-    // As many as one Txn can prove; the others are found again.
+    // As many as one transaction can prove; the others are found again.
     let proven = gone.prefix(GarbageCollector.goneOwnersMax)
     if !solid.isEmpty || proven.count < gone.count {
       let lost = proven.map(\.reference.uid) + (solid.isEmpty ? [] : waiting.map(\.uid))
@@ -59,7 +59,7 @@ struct Ownership {
     }
     let dependents = view.dependents(of: object.meta.uid)
     if !waiting.isEmpty, !dependents.isEmpty {
-      // Owners in a circle would wait for each other for ever.
+      // Owners in a circle would wait for each other forever.
       if dependents.contains(where: GarbageCollector.waitsInForeground) { return unblocking() }
       return deletion(.foreground)
     }

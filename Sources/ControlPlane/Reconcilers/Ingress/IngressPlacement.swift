@@ -82,7 +82,7 @@ struct IngressPlacement {
       note(IngressFault(.ignoredAnnotation, "\(place) is not a valid label selector\(detail)"))
       return view.objects(.node).filter(hasRecord)
     }
-    // A node keeps its record while its proxy starts anew.
+    // A node keeps its record while its proxy starts again.
     let nodes = view.objects(.node).filter {
       selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
     }

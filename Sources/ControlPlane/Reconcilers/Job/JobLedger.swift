@@ -6,9 +6,9 @@ import Objects
 ///
 ///     pod ends --> its uid is listed --> it loses its finalizer --> the uid becomes a count
 ///
-/// Each arrow is one write, and after each the store says which comes next. A Txn could count a
-/// pod and release it at once, but only one pod at a time; the lists take hundreds in a write. A
-/// succeeded index needs no list, since a set takes it only once.
+/// Each arrow is one write, and after each the store says which comes next. A transaction could
+/// count a pod and release it at once, but only one pod at a time; the lists take hundreds in a
+/// write. A succeeded index needs no list, since a set takes it only once.
 struct JobLedger {
   var succeeded: Column
   var failed: Column

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 extension JobProgress {
-  /// Returns the write of the Job's status with its event; nil where the status is as it should be.
+  /// Returns the write of the Job's status with its event; nil if the status is as it should be.
   func statusStep() -> Step? {
     var status = BatchV1.Job(job).status
     ledger.write(into: &status)

@@ -42,7 +42,7 @@ struct JobSpec {
     restartsInPlace = template.spec.restartPolicy == "OnFailure"
   }
 
-  /// Tells whether `spec.managedBy` hands the Job and its pods to another controller.
+  /// Returns whether `spec.managedBy` hands the Job and its pods to another controller.
   static func isManagedElsewhere(_ job: StoredObject) -> Bool {
     guard let name = BatchV1.Job(job).spec.managedBy else { return false }
     return name != "kubernetes.io/job-controller"

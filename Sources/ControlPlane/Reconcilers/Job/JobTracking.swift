@@ -21,12 +21,12 @@ enum JobTracking {
     Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
-  /// Tells whether a Job is over, so that it counts no more pods.
+  /// Returns whether a Job is over, so that it counts no more pods.
   static func hasStoppedCounting(_ job: StoredObject) -> Bool {
     job.meta.isBeingDeleted || JobEnd(job) != nil
   }
 
-  /// Tells whether a pod has the finalizer although its Job is gone, over or its owner no longer.
+  /// Returns whether a pod has the finalizer although its Job is gone, over or its owner no longer.
   static func isStray(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {

@@ -5,7 +5,7 @@ public import Registry
 
 /// Keeps the Service `kubernetes` in `default`, by whose address pods reach the API server, and
 /// says where the API servers are (kube-apiserver controlplane/controller/kubernetesservice). The
-/// Service is made anew when somebody deletes it; what others change of it is left as it is.
+/// Service is made again when somebody deletes it; what others change of it is left as it is.
 public struct KubernetesServiceReconciler: Reconciler {
   public let name = "kubernetes-service"
   public let electsLeader = true

@@ -6,8 +6,8 @@ import ReconcilerKit
 
 /// Gives a Service one address of the pool for each of its families.
 ///
-/// An address is taken by making its record, in the Txn that writes it into the Service's status.
-/// So no two Services get the same one, and no crash loses one.
+/// An address is taken by making its record, in the transaction that writes it into the Service's
+/// status. So no two Services get the same one, and no crash loses one.
 struct PoolAssignment {
   let service: BalancedService
   let pool: AddressPool

@@ -3,13 +3,14 @@ public import Objects
 public import ReconcilerKit
 import Schemas
 
-/// Makes the namespaces that every cluster has, and empties those on their way out
+/// Makes the namespaces that every cluster has, and empties those being deleted
 /// (kube-controller-manager's namespace controller).
 ///
 ///     marked --> pods deleted --> the rest deleted --> finalizer off: gone
 ///
 /// Nothing slips in: what is created in a namespace compares its key, so that from its mark on
-/// every such Txn is refused; and it only counts as empty in a view that has reached the mark.
+/// every such transaction is refused; and it only counts as empty in a view that has reached the
+/// mark.
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
   public let electsLeader = true
@@ -73,7 +74,7 @@ public struct NamespaceReconciler: Reconciler {
     Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
-  // MARK: - On its way out
+  // MARK: - Deletion
 
   private func contents(_ view: ClusterView) -> [Kind] {
     builtIn + view.types.customKinds.filter(\.isNamespaced)

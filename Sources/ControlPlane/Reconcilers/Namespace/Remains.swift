@@ -2,7 +2,7 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// What is left in a namespace on its way out, and how its conditions say so
+/// What is left in a namespace being deleted, and how its conditions say so
 /// (pkg/controller/namespace/deletion).
 struct Remains {
   /// By kind: how many, in the order of the kinds.

@@ -2,7 +2,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Keeps a Lease in `kube-node-lease` for every node that one of Keelson's agents speaks for, where
+/// Keeps a Lease in `kube-node-lease` forevery node that one of Keelson's agents speaks for, where
 /// `kubectl describe node` and monitoring look for it.
 ///
 /// It is written once, and says no time: the node's heartbeat is renewed without a write, and API

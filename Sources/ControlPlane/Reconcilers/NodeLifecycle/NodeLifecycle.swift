@@ -139,8 +139,8 @@ public struct NodeLifecycle: Reconciler {
     ])
   }
 
-  /// A Node that was deleted while its agent is silent is gone for good: what the agent reported
-  /// goes too. Should it come back, it reports anew.
+  /// A Node that was deleted while its agent is silent is gone permanently: what the agent reported
+  /// goes too. Should it come back, it reports again.
   private static func clearAway(_ key: ObjectKey, in view: ClusterView) -> Plan {
     let guards: [Guard] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in

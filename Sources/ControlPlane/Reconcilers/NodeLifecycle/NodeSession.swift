@@ -74,7 +74,7 @@ struct NodeSession {
     }
   }
 
-  /// After this a kubelet that has said nothing more is silent; nil where a change will tell.
+  /// After this a kubelet that has said nothing more is silent; nil if a change will tell.
   var lookAgain: Duration? {
     guard case .kubelet(_, _, let grace) = source, isHeard else { return nil }
     return grace - (silence ?? .zero) + .milliseconds(1)

@@ -14,7 +14,7 @@ extension NodeUpkeep {
     NodeRecord(node.json).podRanges.map(\.description)
   }
 
-  /// Makes the Node name the ranges of pods that its agent reports; nil where it does. The API lets
+  /// Makes the Node name the ranges of pods that its agent reports; nil if it does. The API lets
   /// `podCIDRs` not even gain a family, so any later change goes into an annotation.
   var podRangeStep: Step? {
     guard let report else { return nil }

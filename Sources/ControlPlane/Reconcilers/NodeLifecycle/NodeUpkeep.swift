@@ -7,7 +7,7 @@ import ReconcilerKit
 /// agent can be heard, and the taints that follow from them.
 struct NodeUpkeep {
   let node: StoredObject
-  /// What Keelson's agent says of the node; nil where none speaks for it.
+  /// What Keelson's agent says of the node; nil if none speaks for it.
   let report: StoredObject?
   let session: NodeSession
   /// So many nodes are silent that none counts as lost.
@@ -18,7 +18,7 @@ struct NodeUpkeep {
 
   // MARK: - Status
 
-  /// Nil where the status is as it should be. What somebody else has written stays: a kubelet keeps
+  /// Nil if the status is as it should be. What somebody else has written stays: a kubelet keeps
   /// its own status, and an agent's is merged into what is there.
   var statusStep: Step? {
     if session.isHeard, report == nil { return nil }
@@ -80,7 +80,7 @@ struct NodeUpkeep {
     return labels.filter { !$0.value.isEmpty }
   }
 
-  /// Adds what an earlier version did not put on; nil where nothing is missing.
+  /// Adds what an earlier version did not put on; nil if nothing is missing.
   var labelsStep: Step? {
     guard let report else { return nil }
     let missing = Self.defaultLabels(name, report).filter { node.meta.labels[$0.key] == nil }

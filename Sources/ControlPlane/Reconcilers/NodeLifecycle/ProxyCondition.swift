@@ -20,7 +20,7 @@ struct ProxyCondition {
     report = view[.actualProxy(node.meta.name)].map { ProxyReport($0.json) }
   }
 
-  /// The write that brings the condition up to date; nil where it is.
+  /// The write that brings the condition up to date; nil if it is.
   var step: Step? {
     var changed = CoreV1.Node(node)
     let before = changed.status.conditions[Self.type]

@@ -16,7 +16,7 @@ public struct PodGarbage: Reconciler {
 
   /// How long a node may be gone before its pods are given up: podgc's quarantine.
   private static let nodeGrace = Duration.seconds(40)
-  /// Pods removed in one plan: the next one counts anew.
+  /// Pods removed in one plan: the next one counts again.
   private static let removalsMax = 500
 
   public init(endedPodsMax: Int = 12_500) {

@@ -6,10 +6,10 @@ public import ReconcilerKit
 /// Keeps as many pods of a template as a ReplicaSet asks for (kube-controller-manager's replicaset
 /// controller).
 ///
-/// Its pods' number is bounded at every revision of the store: each pod is made in a Txn that
-/// compares the ReplicaSet, so that none is made for a number that holds no longer; and a status
-/// with `observedGeneration` says how many there were when the new number was known. A Deployment
-/// relies on both.
+/// Its pods' number is bounded at every revision of the store: each pod is made in a transaction
+/// that compares the ReplicaSet, so that none is made for a number that holds no longer; and a
+/// status with `observedGeneration` says how many there were when the new number was known. A
+/// Deployment relies on both.
 public struct ReplicaSetReconciler: WorkloadController {
   public let name: String
   public let eventSource: String
@@ -62,7 +62,7 @@ public struct ReplicaSetReconciler: WorkloadController {
         steps.append(control.create(spec.template.pod(named: name, of: set)))
       }
     }
-    // The pods' Txns compare the ReplicaSet: its status waits until they are through.
+    // The pods' transactions compare the ReplicaSet: its status waits until they are through.
     if !steps.isEmpty {
       return .burst(of: steps)
     }

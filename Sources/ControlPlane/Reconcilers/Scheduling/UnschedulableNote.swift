@@ -17,8 +17,8 @@ struct UnschedulableNote {
 
   static let interval = Duration.seconds(10)
 
-  /// The next thing to write; nil where all is told. Metadata and status are written one by one: a
-  /// Txn writes an object once.
+  /// The next thing to write; nil if all is told. Metadata and status are written one by one: a
+  /// transaction writes an object once.
   var step: Step? {
     if !isTold { return tell }
     if hasVerdicts { return hasMessage ? nil : tell }

@@ -8,8 +8,8 @@ public import Registry
 /// an IPAddress for each address that is taken (kube-apiserver's ipallocator and its controller of
 /// the default ServiceCIDR).
 ///
-/// An address is taken by the key below `/allocations/` that the Service's own Txn writes: the
-/// IPAddresses follow it, and decide nothing. An IPv6 range in the ServiceCIDR is what lets
+/// An address is taken by the key below `/allocations/` that the Service's own transaction writes:
+/// the IPAddresses follow it, and decide nothing. An IPv6 range in the ServiceCIDR is what lets
 /// Services have that family.
 public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"

@@ -82,7 +82,7 @@ private enum NamespaceContent {
     return [.object(ObjectKey(.namespace, name: key.namespace))]
   }
 
-  /// The name of a namespace that is not on its way out.
+  /// The name of a namespace that is not being deleted.
   static func living(_ key: WorkKey, in view: ClusterView) -> String? {
     guard case .key(.object(let key)) = key, key.kind == .namespace, let namespace = view[key],
       !namespace.meta.isBeingDeleted

@@ -94,7 +94,7 @@ struct StatefulClaims {
     view[statefulSet.neighbour(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 
-  /// Tells whether an owner is the set or the ordinal's pod, or an earlier one of the same name.
+  /// Returns whether an owner is the set or the ordinal's pod, or an earlier one of the same name.
   private func isOwn(_ owner: OwnerReference, _ identity: StatefulIdentity) -> Bool {
     (owner.kind, owner.name) == (Kind.pod.name, identity.podName)
       || (owner.kind, owner.name) == (Kind.statefulSet.name, statefulSet.meta.name)

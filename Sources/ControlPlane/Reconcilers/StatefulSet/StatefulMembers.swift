@@ -39,7 +39,7 @@ struct StatefulMembers {
   }
 
   /// Returns the ordinals whose pod was never ready in a broken revision that is wanted no longer.
-  /// Kubernetes waits for such a pod for ever (kubernetes/kubernetes#67250).
+  /// Kubernetes waits for such a pod forever (kubernetes/kubernetes#67250).
   ///
   /// A revision counts as broken if its rollout was abandoned, or if none of its pods was ever
   /// ready. A pod that is merely slow to start in a proven revision is thus left alone.

@@ -9,7 +9,7 @@ struct PersistentVolume {
   let name: String
   let spec: CoreV1.PersistentVolumeSpec
   let capacity: Quantity
-  /// Nil where every node can reach the volume.
+  /// Nil if every node can reach the volume.
   private let nodes: [NodeTerm]?
 
   /// Marks a claim or a volume whose partner the cluster chose, and not a user.
@@ -78,7 +78,7 @@ struct PersistentVolume {
 
   // MARK: - Writes
 
-  /// Returns the write that makes the volume the claim's; nil where it is that already.
+  /// Returns the write that makes the volume the claim's; nil if it is that already.
   func reservation(for claim: VolumeClaim) -> Intent? {
     guard isFree || claimUID != claim.meta.uid else { return nil }
     var updated = CoreV1.PersistentVolume(object)
@@ -87,7 +87,7 @@ struct PersistentVolume {
     return .update(from: object, to: updated.json)
   }
 
-  /// Returns the write that puts the volume into a phase; nil where it is in it.
+  /// Returns the write that puts the volume into a phase; nil if it is in it.
   func transition(to phase: String, message: String? = nil, at now: WallTime) -> Intent? {
     guard phase != self.phase else { return nil }
     var updated = CoreV1.PersistentVolume(object)

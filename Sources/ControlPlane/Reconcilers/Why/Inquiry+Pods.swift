@@ -21,7 +21,7 @@ extension Inquiry {
     return well
   }
 
-  /// Tells whether the pod is ready by a report that can be believed.
+  /// Returns whether the pod is ready by a report that can be believed.
   func isServing(_ pod: StoredObject) -> Bool {
     guard let facts = pod.pod, facts.isReady, pod.isActivePod else { return false }
     return view[ObjectKey(.node, name: facts.node)].map { !NodeSession.isKnownSilent($0, in: view) }

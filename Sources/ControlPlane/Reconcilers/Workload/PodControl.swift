@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// The steps by which a workload makes and deletes pods, with Kubernetes' events.
 ///
-/// Each step compares the owner, so that no pod comes or goes for a wish that holds no longer.
+/// Each step compares the owner, so that no pod comes or goes for an outdated spec.
 /// The owner's status is therefore written after these steps, never beside them.
 struct PodControl {
   /// The most pods that one plan makes or deletes. The next plan goes on from there.
@@ -20,7 +20,7 @@ struct PodControl {
 
   init(of owner: StoredObject) { self.owner = owner }
 
-  /// Tells whether new pods are of any use: not if the owner or its namespace is being deleted.
+  /// Returns whether new pods are of any use: not if the owner or its namespace is being deleted.
   /// A namespace that is not in the view may come yet.
   func takesPods(in view: ClusterView) -> Bool {
     let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }

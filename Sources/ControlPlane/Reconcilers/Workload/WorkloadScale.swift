@@ -8,7 +8,7 @@ struct WorkloadScale {
   /// The object says here how many it wants.
   let path: MemberPath
   let replicas: Int64
-  /// It is nil where the object has no valid selector.
+  /// It is nil if the object has no valid selector.
   let selector: LabelSelector?
 
   private static let usualPath = MemberPath(".spec.replicas")

@@ -31,7 +31,8 @@ public enum DefinitionLife {
     return resource.map { establishing($0.definition, in: view, at: now) } ?? .nothing
   }
 
-  /// Returns the Txn of the next step, unless that deletes objects or the registry refuses it.
+  /// Returns the transaction of the next step, unless that deletes objects or the registry refuses
+  /// it.
   public static func settlement(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
   ) -> ObjectTransaction? {
@@ -66,7 +67,7 @@ public enum DefinitionLife {
     return Plan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
   }
 
-  /// A Txn has 128 compares at most.
+  /// A transaction has 128 compares at most.
   private static let rivalsMax = 100
 
   private static func statements(

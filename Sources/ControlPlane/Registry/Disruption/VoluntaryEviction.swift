@@ -5,8 +5,9 @@ public import ReconcilerKit
 
 /// Deletes a pod if its disruption budget allows it: the decision behind `pods/NAME/eviction`.
 ///
-/// The budget and the pod change in one Txn, so no two evictions spend the same disruption. The
-/// budget's status may be out of date, so the Txn also compares the pods that must stay healthy.
+/// The budget and the pod change in one transaction, so no two evictions spend the same disruption.
+/// The budget's status may be out of date, so the transaction also compares the pods that must stay
+/// healthy.
 public enum VoluntaryEviction {
   public enum Refusal: Error, Hashable, Sendable {
     case severalBudgets
@@ -20,7 +21,7 @@ public enum VoluntaryEviction {
   }
 
   private static let disruptedPodsMax = 2000
-  /// The store takes 128 compares in a Txn. Further pods are counted, but not compared.
+  /// The store takes 128 compares in a transaction. Further pods are counted, but not compared.
   private static let comparedPodsMax = 100
 
   public static func step(
@@ -61,7 +62,7 @@ public enum VoluntaryEviction {
       0, min(budget.status.disruptionsAllowed, healthy - max(0, budget.status.desiredHealthy)))
   }
 
-  /// Returns nil where the pod's end disrupts nothing.
+  /// Returns nil if the pod's end disrupts nothing.
   public static func budgetToSpend(
     on pod: StoredObject, in view: ClusterView
   ) throws(Refusal) -> DisruptionBudget? {

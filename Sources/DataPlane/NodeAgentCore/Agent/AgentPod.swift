@@ -21,7 +21,7 @@ struct AgentPod: Sendable {
   /// What it asks of the node.
   private(set) var demands = PodDemands.none
   private(set) var rank = PodRank(.empty)
-  /// The node's labels, as they were when the pod was bound; nil where nobody told them.
+  /// The node's labels, as they were when the pod was bound; nil if nobody told them.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
   /// The ConfigMaps and Secrets that the pod reads.
@@ -399,7 +399,7 @@ struct AgentPod: Sendable {
     return view
   }
 
-  /// Nil where nobody can say what is to be asked: the pod cannot be read.
+  /// Nil if nobody can say what is to be asked: the pod cannot be read.
   func subject(host: String) -> PodHealth.Subject? {
     pod.map {
       PodHealth.Subject(

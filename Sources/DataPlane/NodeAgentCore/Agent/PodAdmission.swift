@@ -35,7 +35,7 @@ struct PodAdmission {
     return failure(of: pod.demands, nodeLabels: pod.nodeLabels)
   }
 
-  /// `nodeLabels`: nil where they are not known.
+  /// `nodeLabels`: nil if they are not known.
   func failure(of pod: PodDemands, nodeLabels: [String: String]?) -> PodFailure? {
     if let failure = shortage(for: pod) { return failure }
     if let nodeLabels {

@@ -33,7 +33,7 @@ struct SourceWatch: Sendable {
     informer.isListed && informer.revision >= readers[uid] ?? 0
   }
 
-  /// Takes the object's text, or nil where it is gone.
+  /// Takes the object's text, or nil if it is gone.
   mutating func take(_ text: Bytes?) {
     guard let text else { return (files, variables) = (nil, nil) }
     do throws(JSONError) {

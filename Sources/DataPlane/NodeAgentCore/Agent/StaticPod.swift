@@ -43,7 +43,7 @@ public struct StaticPod: Hashable, Sendable {
   /// Tells a static pod's uid from those that the control plane gives.
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
-  /// Tells whether two uids are versions of one pod.
+  /// Returns whether two uids are versions of one pod.
   public static func haveOneName(_ first: String, _ second: String) -> Bool {
     first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }

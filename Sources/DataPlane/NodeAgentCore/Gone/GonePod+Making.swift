@@ -5,7 +5,7 @@ public import PodHistory
 
 extension GonePod {
   /// Sums up the files of a pod that has left its node. `log` returns the last lines of one attempt
-  /// of a container. The result is nil where the desired pod cannot be read.
+  /// of a container. The result is nil if the desired pod cannot be read.
   public init?(
     _ kept: KeptPod, history: PodHistory, goneAt: WallTime, log: (String, Int) -> Bytes
   ) {

@@ -12,7 +12,7 @@ struct HollowEnding: Equatable, Sendable {
 
   private static let runTimes = Duration.zero ... .seconds(365 * 86_400)
 
-  /// Returns nil where the pod names no valid run time: its containers run until they are stopped.
+  /// Returns nil if the pod names no valid run time: its containers run until they are stopped.
   init?(pod value: Bytes) {
     // The agent rejects a pod that is invalid JSON, and reports why.
     guard let pod = try? CoreV1.Pod(value: JSONValue(parsing: value)) else { return nil }

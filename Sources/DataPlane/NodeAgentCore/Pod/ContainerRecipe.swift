@@ -3,7 +3,7 @@ import ImageStoreCore
 import JSON
 import Objects
 
-/// A container as its pod describes it. The spec of each attempt is made of it anew, with the
+/// A container as its pod describes it. The spec of each attempt is made of it again, with the
 /// image, the addresses, the ConfigMaps and the Secrets of that moment.
 struct ContainerRecipe: Sendable {
   let name: String

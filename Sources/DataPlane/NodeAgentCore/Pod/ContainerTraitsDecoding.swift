@@ -71,7 +71,7 @@ extension PodReader {
     return commands
   }
 
-  /// The handler below a member; nil where there is no such member. `container` names its ports.
+  /// The handler below a member; nil if there is no such member. `container` names its ports.
   fileprivate func action(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {

@@ -48,7 +48,7 @@ struct FieldSource {
     return environment
   }
 
-  /// Nil where the variable is not to be set.
+  /// Nil if the variable is not to be set.
   private func value(
     of source: PodReader, for container: PodReader
   ) throws(PodError) -> String? {

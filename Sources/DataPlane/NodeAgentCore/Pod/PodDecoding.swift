@@ -125,7 +125,7 @@ extension Pod {
     return resources.quality == .bestEffort ? nil : resources.quality
   }
 
-  /// Whether a text may name a pod here: it becomes a folder's name.
+  /// Whether a text may name a pod here: it becomes a directory's name.
   public static func isValidUID(_ text: String) -> Bool {
     let isPlain = text.utf8.allSatisfy { byte in
       switch byte {

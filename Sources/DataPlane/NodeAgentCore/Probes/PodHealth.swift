@@ -64,7 +64,7 @@ struct PodHealth: Sendable {
     return health
   }
 
-  /// The kubelet's event for a container that is told to end; nil where it does not run.
+  /// The kubelet's event for a container that is told to end; nil if it does not run.
   func remark(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
@@ -88,7 +88,7 @@ struct PodHealth: Sendable {
     }
   }
 
-  /// Nil where it is being done already.
+  /// Nil if it is being done already.
   mutating func preStop(_ name: String, of subject: Subject, now: Instant) -> ContainerCall? {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
     preStops[name] = PreStop(attempt: attempt, since: now)

@@ -46,7 +46,7 @@ public struct Toleration: Equatable, Sendable {
   public let onlyExists: Bool
   /// Nil: any effect.
   public let effect: Taint.Effect?
-  /// How long a NoExecute taint is put up with; nil: for ever.
+  /// How long a NoExecute taint is put up with; nil: forever.
   public let seconds: Int64?
   /// It names an operator or an effect that Kubernetes does not have: it tolerates nothing.
   private let isUnknown: Bool

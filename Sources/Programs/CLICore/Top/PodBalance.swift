@@ -28,7 +28,7 @@ public struct PodBalance: Sendable {
     measure.amount(in: facts.demands.requests, pods: 1)
   }
 
-  /// Returns nil where a container has no limit.
+  /// Returns nil if a container has no limit.
   func limit(_ measure: Measure) -> Int64? {
     let amounts = limits.map { measure.amount(in: $0, pods: 1) }
     return amounts.contains(0) ? nil : amounts.sum

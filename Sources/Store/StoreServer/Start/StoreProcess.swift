@@ -192,7 +192,7 @@ public enum StoreProcess {
 
   // MARK: - Data
 
-  /// Returns what the member is to be, or nil where its directory names one already.
+  /// Returns what the member is to be, or nil if its directory names one already.
   private static func admit(
     _ configuration: StoreConfiguration, _ workers: WorkerPool, _ logger: Logger, on loop: EventLoop
   ) throws(StartError) -> Affiliation? {

@@ -32,7 +32,7 @@ struct RolloutPair {
     if isDeploymentStale { workload?.target = nil }
   }
 
-  /// Tells whether the Rollout was made for an annotated Deployment.
+  /// Returns whether the Rollout was made for an annotated Deployment.
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
   /// Whether several versions have pods or may get some, so that Services need weights.

@@ -41,7 +41,7 @@ struct RolloutTarget {
     self[hash]?.available ?? 0 >= SteeringOrder.pods(atPercent: Int64(percent), of: replicas)
   }
 
-  /// Tells whether the Service selects the pods of a version.
+  /// Returns whether the Service selects the pods of a version.
   func isBehind(_ service: JSONValue) -> Bool {
     let selector = CoreV1.Service(value: service).spec.selector.entries
     return !selector.isEmpty

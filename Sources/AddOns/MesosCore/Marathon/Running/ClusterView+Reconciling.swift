@@ -64,7 +64,7 @@ extension ClusterView {
       ?? 0
   }
 
-  /// Tells whether the app has just the tasks that it should have, and all of them are ready.
+  /// Returns whether the app has just the tasks that it should have, and all of them are ready.
   private func hasArrived(_ id: PathID) -> Bool {
     let tasks = tasks[id, default: []]
     guard let app = tree.apps[id] else { return tasks.isEmpty }

@@ -60,7 +60,7 @@ struct NodeState {
 
   var podCount: Int64 { Int64(residents.count) }
 
-  /// Tells whether every filter says the same of both nodes, given the same pods.
+  /// Returns whether every filter says the same of both nodes, given the same pods.
   func filtersAlike(_ other: NodeState) -> Bool {
     facts.taints == other.facts.taints && facts.isUnschedulable == other.facts.isUnschedulable
       && hasRoom(of: other) && meta.labels == other.meta.labels

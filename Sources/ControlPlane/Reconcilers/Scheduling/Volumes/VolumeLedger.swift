@@ -18,7 +18,7 @@ struct VolumeLedger {
     self.view = view
   }
 
-  /// Tells whether a volume of the pod has its place already. Such a pod cannot go elsewhere, so
+  /// Returns whether a volume of the pod has its place already. Such a pod cannot go elsewhere, so
   /// it must have its turn before one that could take its room.
   static func isAnchored(_ pod: StoredObject, in view: ClusterView) -> Bool {
     pod.claimKeys.contains {

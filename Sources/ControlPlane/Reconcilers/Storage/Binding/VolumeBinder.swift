@@ -7,7 +7,7 @@ public import ReconcilerKit
 ///     claim:   Pending --> Bound <--> Lost
 ///     volume:  Pending --> Available --> Bound --> Released --> Failed
 ///
-/// One Txn makes a claim and its volume name each other, and a second one sets both phases.
+/// One transaction makes a claim and its volume name each other, and a second one sets both phases.
 public struct VolumeBinder: Reconciler {
   public let name = "persistentvolume-binder"
   public let eventSource = "persistentvolume-controller"

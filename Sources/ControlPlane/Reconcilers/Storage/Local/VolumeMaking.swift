@@ -18,7 +18,7 @@ struct VolumeMaking {
     }
   }
 
-  /// Nil where no claim wants this volume on this node.
+  /// Nil if no claim wants this volume on this node.
   private var request: VolumeRequest? {
     guard let claim = VolumeClaim(view.object(uid: place.claimUID)),
       VolumePlace(of: claim.object) == place, view[place.volumeKey] == nil,

@@ -35,7 +35,7 @@ struct VolumeRequest {
     return storage.fields.mountOptions.isEmpty ? nil : "StorageClass mountOptions are not supported"
   }
 
-  /// Tells whether a provisioner has been asked for the claim's volume, and may yet make it.
+  /// Returns whether a provisioner has been asked for the claim's volume, and may yet make it.
   static func isUnderWay(for claim: VolumeClaim, in view: ClusterView) -> Bool {
     guard claim.selectedNode != nil, let storage = claim.storageClass(in: view) else {
       return false

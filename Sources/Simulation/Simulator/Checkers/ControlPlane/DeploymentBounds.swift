@@ -56,7 +56,7 @@ extension ClusterView {
     return object(uid: owner.uid).flatMap { $0.objectKey?.kind == .replicaSet ? $0 : nil }
   }
 
-  /// A ReplicaSet's pods that count: neither ended nor on their way out.
+  /// A ReplicaSet's pods that count: neither ended nor being deleted.
   func countedPods(ofSet uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
       $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isCounted
