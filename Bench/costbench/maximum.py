@@ -54,7 +54,7 @@ def churn(client: Client, pods: list[str]) -> dict[str, list[float]]:
     def replace(numbered: tuple[int, str]) -> None:
         due = start + numbered[0] / DELETIONS_PER_SECOND
         time.sleep(max(0, due - time.monotonic()))
-        pod = {}
+        pod: dict = {}
         for method in "GET", "PUT", "DELETE":
             pod = client.api.call(method, numbered[1], pod if method == "PUT" else None)
             latencies[method].append((time.monotonic() - due) * 1000)
