@@ -32,10 +32,9 @@ enum Rules {
     }
     return imported(file).compactMap { line, module in
       if foreignModules.contains(module) {
-        // The one lock of pure code, which says what it is for.
-        if file.path == "Sources/Base/Base/Memory/Guarded.swift", module == "Synchronization" {
-          return nil
-        }
+        // Pure code shares state between threads only through these caches.
+        let caches = ["Guarded", "Memo"].map { "Sources/Base/Base/Memory/\($0).swift" }
+        if caches.contains(file.path), module == "Synchronization" { return nil }
         if row.isPure { return Violation(path: file.path, line: line, rule: "pure: \(module)") }
         if module == "Glibc" && name != "Linux" && name != "EventLoop" {
           return Violation(path: file.path, line: line, rule: "Glibc belongs in Linux")

@@ -8,10 +8,12 @@
 #include <sys/single_threaded.h>
 
 // The __real_ functions exist only where the linker wraps, and nothing else calls the wrappers.
+// Like the runtime, they ignore null and negative words, which include short strings and literals.
 #define WRAP(result, name, parameters, arguments)                                  \
   result __real_swift_##name parameters __attribute__((weak));                     \
   result swift_nonatomic_##name parameters;                                        \
   result __wrap_swift_##name parameters {                                          \
+    if ((intptr_t)object <= 0) return (result)object;                              \
     return __libc_single_threaded ? swift_nonatomic_##name arguments               \
                                   : __real_swift_##name arguments;                 \
   }

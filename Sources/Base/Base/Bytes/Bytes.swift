@@ -120,6 +120,20 @@ public struct Bytes: Sendable {
   public func hasPrefix(_ prefix: Bytes) -> Bool {
     count >= prefix.count && firstDifference(from: prefix) == nil
   }
+
+  /// Returns whether `part` occurs in the bytes. It takes up to `count * part.count` steps.
+  public func contains(_ part: Bytes) -> Bool {
+    guard !part.isEmpty, part.count <= count else { return part.isEmpty }
+    let (first, last, distance) = (part[0], part[part.count - 1], part.count - 1)
+    // Safety: every load is below the borrowed bytes' count.
+    return unsafe withUnsafeBytes { bytes in
+      for offset in 0..<count - distance
+      where unsafe (bytes[offset] ^ first) | (bytes[offset + distance] ^ last) == 0 {
+        if self[offset..<count].hasPrefix(part) { return true }
+      }
+      return false
+    }
+  }
 }
 
 extension Bytes: Equatable {

@@ -100,7 +100,7 @@ public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sen
   public static func == (left: Self, right: Self) -> Bool { left.string.hasBytes(of: right.string) }
 
   public static func < (left: Self, right: Self) -> Bool {
-    left.string.utf8.lexicographicallyPrecedes(right.string.utf8)
+    left.string.compareBytes(to: right.string) < 0
   }
 
   public func hash(into hasher: inout Hasher) {

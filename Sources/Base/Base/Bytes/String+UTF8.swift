@@ -16,9 +16,37 @@ extension String {
   /// and the two apart.
   @inlinable
   public func hasBytes(of other: String) -> Bool {
-    guard utf8.count == other.utf8.count, self == other else { return false }
-    // Another text that `==` takes for an ASCII one has more bytes, and was turned away above. A
-    // comparison byte by byte would take four times as long as all else here.
-    return utf8Span.isKnownASCII || utf8.elementsEqual(other.utf8)
+    // Safety: a string is two words, which are only read.
+    let own = unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
+    let others = unsafe unsafeBitCast(other, to: (UInt64, UInt64).self)
+    if own == others { return true }
+    // This bit marks a string of up to 15 bytes that are stored in the two words. The layout is part
+    // of Swift's ABI, and StringBytesTests check it. Most names of JSON members are such strings.
+    if own.1 & others.1 & 1 << 61 != 0 { return false }
+    return utf8.count == other.utf8.count && compareBytes(to: other) == 0
+  }
+
+  /// Returns a negative number, zero or a positive number if this string's UTF-8 sorts before, is
+  /// equal to or sorts after that of the other.
+  @inline(never)
+  public func compareBytes(to other: String) -> Int {
+    var (left, right) = (self, other)
+    // Safety: every load ends at or before `shared`, and the buffers do not leave the closures.
+    return left.withUTF8 { left in
+      right.withUTF8 { right in
+        let (own, others) = (UnsafeRawBufferPointer(left), UnsafeRawBufferPointer(right))
+        let shared = min(own.count, others.count)
+        var offset = 0
+        while offset + 8 <= shared,
+          unsafe own.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+            == others.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+        {
+          offset += 8
+        }
+        while offset < shared, unsafe own[offset] == others[offset] { offset += 1 }
+        return offset < shared
+          ? unsafe Int(own[offset]) - Int(others[offset]) : own.count - others.count
+      }
+    }
   }
 }
