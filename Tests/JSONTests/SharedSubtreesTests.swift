@@ -136,6 +136,40 @@ private func place(_ value: JSONValue?) -> UInt? {
     }
   }
 
+  /// The texts begin alike, so each is first compared with the one before it.
+  @Test(arguments: 0..<20) func `a damaged text reads as without sharing`(seed: UInt64) {
+    var random = PRNG(seed: seed)
+    var subtrees = SharedSubtrees(below: ["a"])
+    let start = #"{"a":{"long":"\#(String(repeating: "x", count: 130))","#
+    let original = Array((start + #""b":[1,{"c":"d\n"},true],"e":{"b":-20,"c":null}}}"#).utf8)
+    let damage = Array(#"{}[]",:\ 0.e-bcu"#.utf8) + [0, 0x7F, 0xC3]
+    for _ in 0..<500 {
+      var text = original
+      for _ in 0..<random.below(3) {
+        let place = start.utf8.count + random.below(text.count - start.utf8.count)
+        let inserted = (0..<random.below(2)).map { _ in damage[random.below(damage.count)] }
+        text.replaceSubrange(place..<place + random.below(2), with: inserted)
+      }
+      let shared = try? JSONValue(parsing: Bytes(text), sharing: &subtrees)
+      let alone = try? JSONValue(parsing: Bytes(text))
+      // The indented style parses a shared subtree, and the compact one copies its text.
+      #expect(shared?.text(.indented) == alone?.text(.indented) && shared?.text() == alone?.text())
+      for name in ["b", "c", "e", "x", "d\n"] {
+        #expect(shared?["a"]?.object?.contains(name) == alone?["a"]?.object.map { $0[name] != nil })
+      }
+    }
+  }
+
+  @Test func `a value that the parser would refuse is not plainly readable`() throws {
+    let member = JSONObject.Member(name: "a", value: 1)
+    #expect(JSONValue.object(JSONObject(distinct: [member])).isPlainlyReadable(depthMax: 1))
+    let twice = JSONValue.object(JSONObject(distinct: [member, member]))
+    #expect(!JSONValue.array([twice]).isPlainlyReadable(depthMax: 10))
+    let deep = (0..<90).reduce(JSONValue.null) { inner, _ in ["a": inner] }
+    #expect(deep.isPlainlyReadable(depthMax: 90) && !deep.isPlainlyReadable(depthMax: 89))
+    #expect(!JSONValue.object(try #require(deep.object).withText).isPlainlyReadable(depthMax: 89))
+  }
+
   private func randomText(_ random: inout PRNG, depth: Int) -> String {
     let names = ["a", "b", "c", "d", "a longer name", "e\\n{"]
     switch random.below(depth > 4 ? 2 : 5) {

@@ -8,26 +8,91 @@ final class EncodedObject: Sendable {
   let text: Bytes
   /// Whether the compact style writes the object exactly as `text`.
   let isCompact: Bool
-  private let parsed: Guarded<JSONObject?>
+  /// See `JSONObject.hasPassed`.
+  let passedChecks = RecentNumbers()
+  /// See `JSONObject.strings`.
+  let strings = Memo<[String: String]>()
+  private let parsed = Memo<JSONObject>()
 
   /// Returns nil unless the text is valid and compact, which can be checked without parsing it.
   init?(compact text: Bytes) {
     guard JSONOutline.isCompactObject(text) else { return nil }
-    (self.text, isCompact, parsed) = (text, true, Guarded(nil))
+    (self.text, isCompact) = (text, true)
   }
 
   init(_ text: Bytes, parsed object: JSONObject) {
-    (self.text, isCompact, parsed) = (text, false, Guarded(object))
+    (self.text, isCompact) = (text, false)
+    _ = parsed.value { object }
   }
 
   var object: JSONObject {
-    parsed.with { parsed in
-      if let parsed { return parsed }
+    parsed.value {
       guard let object = try? JSONValue(parsing: text).object else {
         preconditionFailure("the parser accepts every text that has an outline")
       }
-      parsed = object
       return object
+    }
+  }
+}
+
+/// Shortcuts for objects that are held as text. Each gives the same result for any other object,
+/// only more slowly.
+extension JSONObject {
+  /// An equal object that is held as text if possible, for one that is written many times.
+  public var withText: JSONObject {
+    guard encoded == nil else { return self }
+    var buffer = ByteBuffer()
+    JSONValue.object(self).write(into: &buffer)
+    return EncodedObject(compact: buffer.take()).map(JSONObject.init) ?? self
+  }
+
+  /// The members whose values are strings.
+  public var strings: [String: String] {
+    if let encoded { return encoded.strings.value { encoded.object.strings } }
+    let members = members
+    if members.isEmpty { return [:] }
+    var strings = [String: String](minimumCapacity: members.count)
+    for member in members { strings[member.name] = member.value.string }
+    return strings
+  }
+
+  /// Returns whether the object has a member with this name.
+  public func contains(_ name: String) -> Bool {
+    // Compact text spells each name in one way only.
+    if let text = compactText, !text.contains(Bytes(JSONValue.string(name).text())) { return false }
+    return self[name] != nil
+  }
+
+  /// Returns true if `recordPassing` was called with this number for an object with the same text.
+  /// The number must identify a check that depends on nothing but the object.
+  public func hasPassed(check number: UInt16) -> Bool {
+    encoded?.passedChecks.contains(number) ?? false
+  }
+
+  public func recordPassing(check number: UInt16) { encoded?.passedChecks.insert(number) }
+}
+
+extension JSONValue {
+  /// Returns true only if the parser certainly accepts the value's text within `depthMax` levels.
+  /// It is much faster than parsing, and may return false for an unusual value that is valid.
+  public func isPlainlyReadable(depthMax: Int) -> Bool {
+    switch self {
+    case .null, .bool, .string: return true
+    case .number(let number): return number.int64 != nil
+    case .array(let elements):
+      return depthMax > 0 && elements.allSatisfy { $0.isPlainlyReadable(depthMax: depthMax - 1) }
+    case .object(let object):
+      if object.compactText != nil { return depthMax >= JSONOutline.depthMax }
+      let members = object.members
+      guard depthMax > 0, members.count <= JSONOutline.membersMax else { return false }
+      for index in members.indices {
+        // `JSONObject(distinct:)` does not check for duplicates.
+        for other in 0..<index where members[other].name.hasBytes(of: members[index].name) {
+          return false
+        }
+        guard members[index].value.isPlainlyReadable(depthMax: depthMax - 1) else { return false }
+      }
+      return true
     }
   }
 }

@@ -55,13 +55,17 @@ public struct JSONObject: Sendable {
     if case .encoded(let encoded) = detail { encoded.object.own } else { own }
   }
 
+  var encoded: EncodedObject? {
+    if case .encoded(let encoded) = detail { encoded } else { nil }
+  }
+
   /// The object's compact text, if it is available without encoding.
   var compactText: Bytes? {
     if case .encoded(let encoded) = detail, encoded.isCompact { encoded.text } else { nil }
   }
 
   public var count: Int { members.count }
-  public var isEmpty: Bool { members.isEmpty }
+  public var isEmpty: Bool { compactText.map { $0.count == 2 } ?? members.isEmpty }
 
   /// Setting nil removes the member; setting a new name puts it last. A removal takes linear
   /// time, so use `removeAll(where:)` to remove many members.
@@ -143,10 +147,8 @@ public struct JSONObject: Sendable {
 
   private func place(of name: String) -> Int? {
     if case .places(let places) = detail { return places[Bytes(name)] }
-    let (members, count) = (own.span, name.utf8.count)
-    for place in members.indices where members[place].name.utf8.count == count {
-      if members[place].name.hasBytes(of: name) { return place }
-    }
+    let members = own.span
+    for place in members.indices where members[place].name.hasBytes(of: name) { return place }
     return nil
   }
 }

@@ -12,6 +12,11 @@ public struct JSONOutline: Sendable {
     let value: Range<Int>
   }
 
+  /// The deepest nesting of arrays and objects in a text that has an outline.
+  static let depthMax = 100
+  /// The most members of one object, each of which is compared with all before it.
+  static let membersMax = 64
+
   private let text: Bytes
   private let members: [Member]
 
@@ -48,10 +53,6 @@ private struct OutlineWalk {
   private(set) var members: [JSONOutline.Member] = []
   private let recordsMembers: Bool
   private(set) var hasSpace = false
-  /// Arrays and objects within each other.
-  private static let depthMax = 100
-  /// Members of one object, each of which is compared with all before it.
-  private static let membersMax = 64
 
   init(_ text: [UInt8], recordsMembers: Bool) {
     self.text = text
@@ -73,8 +74,8 @@ private struct OutlineWalk {
     guard place < text.count else { return false }
     switch text[place] {
     case UInt8(ascii: "\""): return string()
-    case UInt8(ascii: "{"): return depth < Self.depthMax && object(depth: depth + 1)
-    case UInt8(ascii: "["): return depth < Self.depthMax && array(depth: depth + 1)
+    case UInt8(ascii: "{"): return depth < JSONOutline.depthMax && object(depth: depth + 1)
+    case UInt8(ascii: "["): return depth < JSONOutline.depthMax && array(depth: depth + 1)
     case UInt8(ascii: "t"): return word("true")
     case UInt8(ascii: "f"): return word("false")
     case UInt8(ascii: "n"): return word("null")
@@ -87,11 +88,17 @@ private struct OutlineWalk {
     skipSpace()
     if take(UInt8(ascii: "}")) { return true }
     let first = names.count
+    // One bit for each name so far. Most names set a new bit, and need no comparison.
+    var seen: UInt64 = 0
     while true {
       let start = place + 1
       guard place < text.count, text[place] == UInt8(ascii: "\""), string() else { return false }
       let name = start..<place - 1
-      guard isNew(name, from: first) else { return false }
+      let bit: UInt64 = 1 &<< UInt64(truncatingIfNeeded: name.count &* 7 &+ Int(text[place - 2]))
+      guard names.count - first < JSONOutline.membersMax,
+        seen & bit == 0 || isNew(name, from: first)
+      else { return false }
+      seen |= bit
       names.append(name)
       skipSpace()
       guard take(UInt8(ascii: ":")) else { return false }
@@ -114,7 +121,6 @@ private struct OutlineWalk {
 
   /// Names are compared as they are written: no two spellings of one are taken.
   private func isNew(_ name: Range<Int>, from first: Int) -> Bool {
-    guard names.count - first < Self.membersMax else { return false }
     // Places are counted by hand: iterators over slices took a fifth of the whole walk.
     var other = first
     while other < names.count {
@@ -185,7 +191,12 @@ private struct OutlineWalk {
     return text[start..<place].elementsEqual(word.utf8)
   }
 
+  @inline(__always)
   private mutating func skipSpace() {
+    if place < text.count, text[place] <= 0x20 { skipMoreSpace() }
+  }
+
+  private mutating func skipMoreSpace() {
     while place < text.count {
       switch text[place] {
       case 0x20, 0x09, 0x0A, 0x0D: (place, hasSpace) = (place + 1, true)

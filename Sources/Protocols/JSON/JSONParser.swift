@@ -88,6 +88,11 @@ struct JSONParser {
   init(text: [UInt8], options: JSONOptions) {
     self.text = text
     self.options = options
+    // This avoids growing the stacks several times for each document.
+    if text.count > 128 {
+      members.reserveCapacity(48)
+      elements.reserveCapacity(16)
+    }
   }
 
   mutating func parseDocument() throws(JSONError) -> JSONValue {
@@ -215,8 +220,16 @@ struct JSONParser {
   }
 
   private mutating func parseShared(depth: Int) throws(JSONError) -> JSONValue {
-    guard offset < text.count, text[offset] == UInt8(ascii: "{"), let span = sharedSpan(depth)
-    else { return try parseValue(depth: depth) }
+    guard offset < text.count, text[offset] == UInt8(ascii: "{") else {
+      return try parseValue(depth: depth)
+    }
+    if depth + JSONOutline.depthMax <= options.depthMax,
+      let known = subtrees?.recentObject(atStartOf: Bytes(text)[offset..<text.count])
+    {
+      offset += known.text.count
+      return .object(JSONObject(known))
+    }
+    guard let span = sharedSpan(depth) else { return try parseValue(depth: depth) }
     if let known = subtrees?.object(of: Bytes(text)[span]) {
       offset = span.upperBound
       return .object(JSONObject(known))

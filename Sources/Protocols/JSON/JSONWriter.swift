@@ -19,7 +19,7 @@ extension JSONValue {
 
   /// The value as JSON text.
   public func text(_ style: JSONStyle = .compact) -> String {
-    var buffer = ByteBuffer()
+    var buffer = ByteBuffer(capacity: 64)
     write(into: &buffer, style: style)
     return buffer.take().text
   }
@@ -71,11 +71,13 @@ extension ByteBuffer {
 
   private static func isPlain(_ text: String) -> Bool {
     let bytes = text.utf8.span
+    // A loop without an early exit is compiled to vector instructions.
+    var escapes: UInt8 = 0
     for place in bytes.indices {
       let byte = bytes[place]
-      if byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") { return false }
+      escapes |= byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") ? 1 : 0
     }
-    return true
+    return escapes == 0
   }
 
   private mutating func write(escaping text: String) {

@@ -10,10 +10,15 @@ public struct SharedSubtrees: Sendable {
   /// Texts of other lengths, in bytes, are not worth a lookup.
   static let bytes = 24...32768
   private static let slackBytes = 128 << 10
+  /// Subtrees of at least this length are found by their first bytes.
+  private static let prefixBytes = 128
+  private static let recentCount = 2048
 
   private let names: [String]
   /// By the checksum of the text. If two texts collide, the later one replaces the other.
   private var objects: [UInt32: EncodedObject] = [:]
+  /// The checksums of recently read subtrees, by a hash of their first bytes.
+  private var recent: [UInt32] = []
   /// Unused entries are removed when this many more bytes have been added.
   private var bytesUntilSweep = Self.slackBytes
   /// Nil if nothing is shared.
@@ -37,15 +42,30 @@ public struct SharedSubtrees: Sendable {
   }
 
   func sharesSubtrees(below name: String) -> Bool {
-    let count = name.utf8.count
-    for index in names.indices where names[index].utf8.count == count {
-      if names[index].hasBytes(of: name) { return true }
-    }
+    for index in names.indices where names[index].hasBytes(of: name) { return true }
     return false
   }
 
-  func object(of text: Bytes) -> EncodedObject? {
-    objects[CRC32C.checksum(text)].flatMap { $0.text == text ? $0 : nil }
+  /// Returns a recently read compact subtree with which the text begins. No object's text is a
+  /// prefix of another's, so the caller need not search for its end.
+  func recentObject(atStartOf text: Bytes) -> EncodedObject? {
+    guard !recent.isEmpty, let slot = Self.slot(of: text), let object = objects[recent[slot]],
+      object.isCompact, text.hasPrefix(object.text)
+    else { return nil }
+    return object
+  }
+
+  mutating func object(of text: Bytes) -> EncodedObject? {
+    let checksum = CRC32C.checksum(text)
+    if let slot = Self.slot(of: text) {
+      if recent.isEmpty { recent = [UInt32](repeating: 0, count: Self.recentCount) }
+      recent[slot] = checksum
+    }
+    return objects[checksum].flatMap { $0.text == text ? $0 : nil }
+  }
+
+  private static func slot(of text: Bytes) -> Int? {
+    text.count < prefixBytes ? nil : Int(CRC32C.checksum(text.prefix(prefixBytes))) % recentCount
   }
 
   mutating func insert(_ object: EncodedObject) {
