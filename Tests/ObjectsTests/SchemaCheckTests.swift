@@ -6,6 +6,20 @@ import Testing
 @Suite struct `Schema checks` {
   private let schema = Schema.kubernetes
 
+  @Test func `a shared object that passed one check still gets the others`() throws {
+    let json: JSONValue = ["name": "main", "value": "", "port": "http"]
+    let shared = try #require(json.object).withText
+    let variable = try #require(schema.type("core.v1.EnvVar"))
+    let port = try #require(schema.type("core.v1.ServicePort"))
+    for _ in 0..<2 {
+      #expect(SchemaCheck.firstUndecodable(in: shared, type: variable) == nil)
+      #expect(SchemaCheck.firstUndecodable(in: shared, type: port)?.path == "port")
+      #expect(SchemaCheck.problems(in: shared, type: variable, requiresFields: false).count == 1)
+      #expect(EmptyFields.dropped(from: shared, type: "core.v1.ServicePort") == shared)
+      #expect(EmptyFields.dropped(from: shared, type: "core.v1.EnvVar")["value"] == nil)
+    }
+  }
+
   /// What a kube-apiserver 1.33.13 answered to each.
   @Test(arguments: [
     (

@@ -1,7 +1,12 @@
-public import Objects
+import Objects
 
-extension Deferred: Equatable where Value: Equatable {
-  public static func == (left: Deferred, right: Deferred) -> Bool { left.value == right.value }
+/// Tells whether the facts of two pods are equal, including those that are decoded on first use.
+func haveSameFields(_ left: PodFacts?, _ right: PodFacts?) -> Bool {
+  guard let left, let right else { return left == nil && right == nil }
+  return (left.node, left.phase, left.isReady, left.readySince, left.scheduler, left.isGated)
+    == (right.node, right.phase, right.isReady, right.readySince, right.scheduler, right.isGated)
+    && (left.priority, left.demands, left.neighbours, left.claims)
+      == (right.priority, right.demands, right.neighbours, right.claims)
 }
 
 /// Tells whether two objects hold equal values in all their fields, or are both absent. A field

@@ -27,7 +27,7 @@ extension JSONObject {
 
   /// The object as compact JSON text.
   public var bytes: Bytes {
-    var buffer = ByteBuffer()
+    var buffer = ByteBuffer(capacity: 512)
     JSONValue.object(self).write(into: &buffer)
     return buffer.take()
   }

@@ -80,11 +80,11 @@ extension StoreKey {
     switch self {
     case .object(let key):
       key.namespace.isEmpty
-        ? Bytes("/registry/\(key.kind.folder)/\(key.name)")
-        : Bytes("/registry/\(key.kind.folder)/\(key.namespace)/\(key.name)")
-    case .desiredPod(let node, let uid): Bytes("/nodes/\(node)/desired/pods/\(uid)")
+        ? Bytes(path: "registry", key.kind.folder, key.name)
+        : Bytes(path: "registry", key.kind.folder, key.namespace, key.name)
+    case .desiredPod(let node, let uid): Bytes(path: "nodes", node, "desired/pods", uid)
     case .grant(let node, let key): Bytes("/nodes/\(node)/grants\(key.text)")
-    case .actualPod(let node, let uid): Bytes("/nodes/\(node)/actual/pods/\(uid)")
+    case .actualPod(let node, let uid): Bytes(path: "nodes", node, "actual/pods", uid)
     case .desiredVolume(let node, let name): Bytes("/nodes/\(node)/desired/volumes/\(name)")
     case .actualVolume(let node, let name): Bytes("/nodes/\(node)/actual/volumes/\(name)")
     case .actualNode(let node): Bytes("/nodes/\(node)/actual/node")
@@ -105,11 +105,16 @@ extension StoreKey {
 
   /// Nil for a key that the control plane does not know.
   public init?(_ bytes: Bytes) {
-    let slices = bytes.array.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-    let parts = slices.compactMap { String(utf8: $0) }
-    guard parts.count == slices.count, parts.count >= 4, parts[0].isEmpty, !parts[2].isEmpty else {
-      return nil
+    let array = bytes.array
+    var parts: [String] = []
+    parts.reserveCapacity(8)
+    var start = 0
+    for end in 0...array.count where end == array.count || array[end] == UInt8(ascii: "/") {
+      guard let part = String(utf8: array[start..<end]) else { return nil }
+      parts.append(part)
+      start = end + 1
     }
+    guard parts.count >= 4, parts[0].isEmpty, !parts[2].isEmpty else { return nil }
     switch parts[1] {
     case "registry": self.init(registry: Array(parts.dropFirst(2)))
     case "nodes": self.init(node: parts[2], Array(parts.dropFirst(3)))
@@ -172,6 +177,18 @@ extension StoreKey {
       self = .grant(node: node, key: Bytes("/" + parts.dropFirst().joined(separator: "/")))
     default: return nil
     }
+  }
+}
+
+extension Bytes {
+  /// Joins the parts, each after a slash. Frequent keys use this, as interpolation is slower.
+  fileprivate init(path parts: String...) {
+    var buffer = ByteBuffer(capacity: parts.reduce(0) { $0 + 1 + $1.utf8.count })
+    for part in parts {
+      buffer.write(UInt8(ascii: "/"))
+      buffer.write(part)
+    }
+    self = buffer.take()
   }
 }
 

@@ -9,7 +9,7 @@ final class UnreadText: Sendable {
   private let key: StoreKey
   private let keepsTree: Bool
   private let subtrees: Guarded<SharedSubtrees>
-  private let known = Guarded<ObjectContent?>(nil)
+  private let known = Memo<ObjectContent>()
 
   /// Returns nil if the text must be parsed at once: it has no outline, is too long for the parser,
   /// or may have a different name than its key.
@@ -28,12 +28,7 @@ final class UnreadText: Sendable {
   }
 
   var content: ObjectContent {
-    known.with { known in
-      if let known { return known }
-      let content = ObjectContent(read(), at: key, keepsTree: keepsTree)
-      known = content
-      return content
-    }
+    known.value { ObjectContent(read(), at: key, keepsTree: keepsTree) }
   }
 
   private func read() -> JSONObject {

@@ -73,6 +73,8 @@ public struct AlwaysWritten: Sendable {
 
   /// True where something was lacking.
   private func complete(_ object: inout JSONObject, _ type: Int) -> Bool {
+    let check = schema.types[type].number(of: .withAlwaysWrittenFields)
+    if object.hasPassed(check: check) { return false }
     var isChanged = false
     for holder in fields[type].holders {
       guard let value = object[holder.name], let completed = completed(value, holder.shape) else {
@@ -87,6 +89,7 @@ public struct AlwaysWritten: Sendable {
       object[field.name] = field.value
       isChanged = true
     }
+    if !isChanged { object.recordPassing(check: check) }
     return isChanged
   }
 

@@ -27,8 +27,8 @@ public struct EmptyFields: Sendable {
   }
 
   private let schema: Schema
-  /// One for each type of the schema: its fields by their names.
-  private let fields: [[String: Field]]
+  /// The fields of each type of the schema, in the schema's order.
+  private let fields: [[Field]]
 
   private init(_ schema: Schema) {
     self.schema = schema
@@ -43,10 +43,7 @@ public struct EmptyFields: Sendable {
       }
     }
     fields = schema.types.map { type in
-      Dictionary(
-        uniqueKeysWithValues: type.fields.map { field in
-          (field.name, Field(omitted: Omitted(field), shape: TypeShape(field.type, places)))
-        })
+      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, places)) }
     }
   }
 
@@ -64,12 +61,17 @@ public struct EmptyFields: Sendable {
   // MARK: - Values, nil where nothing is to be dropped
 
   private func shorter(_ object: JSONObject, _ type: Int) -> JSONObject? {
+    let typeSchema = schema.types[type]
+    let check = typeSchema.number(of: .withoutEmptyFields)
+    if object.hasPassed(check: check) { return nil }
     var members: [JSONObject.Member]?
     for (place, member) in object.members.enumerated() {
-      guard member.value.mayHoldEmptyFields, let field = fields[type][member.name] else {
+      guard member.value.mayHoldEmptyFields, let index = typeSchema.index(ofField: member.name)
+      else {
         members?.append(member)
         continue
       }
+      let field = fields[type][index]
       if field.omitted.covers(member.value) {
         members = members ?? Array(object.members[..<place])
       } else if let shape = field.shape, let value = shorter(member.value, shape) {
@@ -79,6 +81,7 @@ public struct EmptyFields: Sendable {
         members?.append(member)
       }
     }
+    if members == nil { object.recordPassing(check: check) }
     return members.map(JSONObject.init(distinct:))
   }
 

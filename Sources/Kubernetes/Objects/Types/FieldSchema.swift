@@ -1,7 +1,7 @@
 public import JSON
 
 /// One field of a type.
-public struct FieldSchema: Sendable {
+public final class FieldSchema: Sendable {
   public let name: String
   public let type: ValueType
   public let wire: Wire
@@ -24,6 +24,17 @@ public struct FieldSchema: Sendable {
   public let defaultValue: JSONValue?
   /// What a text, or each element of a list or map, may be; empty where anything may.
   public let allowed: [String]
+
+  init(
+    name: String, type: ValueType, wire: Wire, wireType: String?, isRequired: Bool, isPointer: Bool,
+    omitsEmpty: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy, mergeKey: String?,
+    defaultValue: JSONValue?, allowed: [String]
+  ) {
+    (self.name, self.type, self.wire, self.wireType) = (name, type, wire, wireType)
+    (self.isRequired, self.isPointer, self.omitsEmpty) = (isRequired, isPointer, omitsEmpty)
+    (self.list, self.isAtomic, self.patch, self.mergeKey) = (list, isAtomic, patch, mergeKey)
+    (self.defaultValue, self.allowed) = (defaultValue, allowed)
+  }
 
   /// Where protobuf keeps the field.
   public enum Wire: Equatable, Sendable {

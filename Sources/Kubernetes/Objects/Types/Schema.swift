@@ -14,8 +14,8 @@ public struct Schema: Sendable {
   public static let kubernetes = Schema(SchemaReader.types(of: KubernetesText.types))
 
   /// Two types of one name are a programmer error.
-  public init(_ types: [TypeSchema]) {
-    self.types = types.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+  private init(_ types: [TypeSchema]) {
+    self.types = types.sorted { $0.name.compareBytes(to: $1.name) < 0 }
     var places: [String: Int] = [:]
     var kinds: [String: Int] = [:]
     for (place, type) in self.types.enumerated() {
@@ -54,7 +54,7 @@ public struct Schema: Sendable {
 }
 
 /// One type of an API.
-public struct TypeSchema: Sendable {
+public final class TypeSchema: Sendable {
   /// `apps.v1.DeploymentSpec`
   public let name: String
   /// `apps/v1/Deployment`; `*/DeleteOptions` for a kind of every group. Empty for most types.
@@ -70,6 +70,28 @@ public struct TypeSchema: Sendable {
   /// Messages whose fields JSON inlines.
   public let embedded: [Embedded]
   public let unions: [Union]
+  /// The position of the type in the schema's text.
+  private let number: UInt16
+  private let fieldNames: [String]
+
+  init(
+    name: String, number: UInt16, kinds: [String], form: Form, isAtomic: Bool, isPublished: Bool,
+    hasProtobuf: Bool, fields: [FieldSchema], embedded: [Embedded], unions: [Union]
+  ) {
+    (self.name, self.number, self.kinds, self.form) = (name, number, kinds, form)
+    (self.isAtomic, self.isPublished, self.hasProtobuf) = (isAtomic, isPublished, hasProtobuf)
+    (self.fields, self.embedded, self.unions) = (fields, embedded, unions)
+    fieldNames = fields.map(\.name)
+  }
+
+  /// A check of an object against its type. Objects that share a subtree share its result.
+  enum Check: UInt16 {
+    case decodable = 1
+    case valid, withoutEmptyFields, withAlwaysWrittenFields
+  }
+
+  /// Returns the number for `JSONObject.hasPassed`.
+  func number(of check: Check) -> UInt16 { number * 4 + check.rawValue }
 
   /// How JSON writes a value of the type.
   public enum Form: String, Hashable, Sendable {
@@ -111,20 +133,10 @@ public struct TypeSchema: Sendable {
   }
 
   /// The field of exactly this name.
-  public func field(_ name: String) -> FieldSchema? {
-    var low = 0
-    var high = fields.count
-    while low < high {
-      let middle = (low + high) / 2
-      if fields[middle].name.utf8.lexicographicallyPrecedes(name.utf8) {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    guard low < fields.count, fields[low].name.hasBytes(of: name) else { return nil }
-    return fields[low]
-  }
+  public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
+
+  /// Returns a field's index in `fields`. For so few names, this is faster than hashing.
+  func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasBytes(of: name) } }
 
   /// `DeploymentSpec`, as Go's messages name it.
   public var shortName: String {

@@ -54,10 +54,19 @@ public struct SchemaCheck {
     self.schema = schema
     self.requiresFields = requiresFields
     self.onlyDecodes = onlyDecodes
-    self.problemsMax = problemsMax
+    self.problemsMax = max(1, problemsMax)
+    path.reserveCapacity(12)
   }
 
   private mutating func check(_ object: JSONObject, _ type: TypeSchema) {
+    guard !requiresFields else { return checkMembers(of: object, type) }
+    let number = type.number(of: onlyDecodes ? .decodable : .valid)
+    if object.hasPassed(check: number) { return }
+    checkMembers(of: object, type)
+    if problems.isEmpty { object.recordPassing(check: number) }
+  }
+
+  private mutating func checkMembers(of object: JSONObject, _ type: TypeSchema) {
     for member in object.members {
       path.append(.field(member.name))
       if let field = type.field(member.name) {

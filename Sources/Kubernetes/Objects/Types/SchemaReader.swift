@@ -35,16 +35,18 @@ enum SchemaReader {
       if words[0].isEmpty {
         fields.append(field(words))
       } else {
-        if !head.isEmpty { types.append(type(head, fields)) }
+        if !head.isEmpty { types.append(type(head, fields, number: types.count)) }
         head = words
         fields = []
       }
     }
-    types.append(type(head, fields))
+    types.append(type(head, fields, number: types.count))
     return types
   }
 
-  private static func type(_ words: [ArraySlice<UInt8>], _ fields: [FieldSchema]) -> TypeSchema {
+  private static func type(_ words: [ArraySlice<UInt8>], _ fields: [FieldSchema], number: Int)
+    -> TypeSchema
+  {
     var kinds: [String] = []
     var form = TypeSchema.Form.fields
     var isAtomic = false
@@ -71,9 +73,9 @@ enum SchemaReader {
       }
     }
     return TypeSchema(
-      name: string(words[0]), kinds: kinds, form: form, isAtomic: isAtomic,
+      name: string(words[0]), number: UInt16(number), kinds: kinds, form: form, isAtomic: isAtomic,
       isPublished: isPublished, hasProtobuf: hasProtobuf,
-      fields: fields.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) },
+      fields: fields.sorted { $0.name.compareBytes(to: $1.name) < 0 },
       embedded: embedded, unions: unions)
   }
 

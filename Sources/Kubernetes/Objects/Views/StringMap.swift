@@ -22,13 +22,7 @@ public struct StringMap: ObjectView {
     json.members.compactMap { member in member.value.string.map { (member.name, $0) } }
   }
 
-  public var dictionary: [String: String] {
-    let members = json.members
-    if members.isEmpty { return [:] }
-    var dictionary = [String: String](minimumCapacity: members.count)
-    for member in members { dictionary[member.name] = member.value.string }
-    return dictionary
-  }
+  public var dictionary: [String: String] { json.strings }
 
   /// Sets the given entries. New ones are appended in the order of their names.
   public mutating func merge(_ dictionary: [String: String]) {
