@@ -77,8 +77,10 @@ private struct Walker {
   ) -> Difference {
     var parts = Parts()
     for member in new.members {
+      let before = old[member.name]
+      guard before != member.value else { continue }
       let shape = fields?.shape(of: member.name) ?? rest
-      parts.add(.field(member.name), compare(old[member.name], member.value, shape))
+      parts.add(.field(member.name), compare(before, member.value, shape))
     }
     for member in old.members where new[member.name] == nil {
       let shape = fields?.shape(of: member.name) ?? rest
@@ -145,23 +147,18 @@ private struct Walker {
   private func elements(
     _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.Key]?, _ element: MergeShape
   ) -> Difference {
-    let old = walk.elements(old, keys: keys)
-    let new = walk.elements(new, keys: keys)
+    var before = walk.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
+    var after = walk.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
     var parts = Parts()
-    let before = Dictionary(grouping: old, by: \.path)
-    let after = Dictionary(grouping: new, by: \.path)
-    var seen: Set<PathElement> = []
-    for entry in new + old where seen.insert(entry.path).inserted {
-      let twins = (old: before[entry.path] ?? [], new: after[entry.path] ?? [])
-      guard twins.old.count > 1 || twins.new.count > 1 else {
-        parts.add(
-          entry.path, compare(twins.old.first?.value, twins.new.first?.value, element))
-        continue
-      }
-      // Twins cannot be told apart: they are one.
-      let values = (old: twins.old.map(\.value), new: twins.new.map(\.value))
-      if values.old != values.new {
-        parts.add(entry.path, values.new.isEmpty ? .removal : .change)
+    while var path = (before.first ?? after.first)?.path {
+      if let other = after.first?.path { path = min(path, other) }
+      let (old, new) = (before.prefix { $0.path == path }, after.prefix { $0.path == path })
+      (before, after) = (before.dropFirst(old.count), after.dropFirst(new.count))
+      if old.count <= 1, new.count <= 1 {
+        parts.add(path, compare(old.first?.value, new.first?.value, element))
+      } else if old.map(\.value) != new.map(\.value) {
+        // Elements with the same key cannot be told apart, so they count as one.
+        parts.add(path, new.isEmpty ? .removal : .change)
       }
     }
     return parts.difference

@@ -166,13 +166,23 @@ extension ManagedFields.Entry {
   mutating func lose(_ paths: FieldSet) {
     switch storage {
     case .text(let text):
-      // The shortcut must not cost more than reading the entry.
-      let isUntouched =
-        paths.nodes.count <= 16 && paths.nodes.allSatisfy { text[$0.element.memberName] == nil }
-      if isUntouched { return }
+      if Self.lacks(paths, text) { return }
       fields = fields.subtracting(paths)
     case .fields(let fields): storage = .fields(fields.subtracting(paths))
     }
+  }
+
+  /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the
+  /// entry, so it gives up on large sets and on list elements, whose names can be spelled otherwise.
+  private static func lacks(_ paths: FieldSet, _ text: JSONObject) -> Bool {
+    paths.nodes.count <= 16
+      && paths.nodes.allSatisfy { node in
+        guard case .field = node.element else { return false }
+        let name = node.element.memberName
+        guard text.contains(name) else { return true }
+        guard !node.isMember, let below = text[name]?.object else { return false }
+        return lacks(node.children, below)
+      }
   }
 
   var isEmpty: Bool {
@@ -216,7 +226,7 @@ extension FieldManager {
       (name, other.name), (apiVersion, other.apiVersion), (subresource, other.subresource),
     ]
     for (left, right) in pairs where !left.hasBytes(of: right) {
-      return left.utf8.lexicographicallyPrecedes(right.utf8)
+      return left.compareBytes(to: right) < 0
     }
     return false
   }

@@ -44,7 +44,8 @@ struct MergeShapes: Sendable {
 
   /// Of one type.
   struct Fields: Sendable {
-    private let places: [String: Int]
+    /// Empty for a type with so few fields that a search is faster.
+    private let places: [ExactString: Int]
     private let names: [String]
     private let shapes: [MergeShape]
     /// What Go's zero value of the type writes in JSON.
@@ -58,15 +59,16 @@ struct MergeShapes: Sendable {
     ) {
       names = fields.map(\.name)
       shapes = fields.map(\.shape)
-      // Two names of a custom schema may differ in their bytes, and be the same text to Swift.
-      places = Dictionary(names.enumerated().map { ($1, $0) }) { first, _ in first }
+      let hashed = names.count > 48 ? names : []
+      places = Dictionary(hashed.enumerated().map { (ExactString($1), $0) }) { first, _ in first }
       self.zero = zero
       self.takesOthers = takesOthers
     }
 
     func shape(of name: String) -> MergeShape? {
-      guard let place = places[name], names[place].hasBytes(of: name) else { return nil }
-      return shapes[place]
+      let place =
+        places.isEmpty ? names.firstIndex { $0.hasBytes(of: name) } : places[ExactString(name)]
+      return place.map { shapes[$0] }
     }
   }
 

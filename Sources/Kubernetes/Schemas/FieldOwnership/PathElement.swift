@@ -65,12 +65,8 @@ extension PathElement: Hashable, Comparable {
 
   /// By the bytes of their UTF-8, as Go compares texts.
   private static func order(_ left: String, _ right: String) -> Order {
-    var right = right.utf8.makeIterator()
-    for byte in left.utf8 {
-      guard let other = right.next() else { return .after }
-      if byte != other { return byte < other ? .before : .after }
-    }
-    return right.next() == nil ? .same : .before
+    let difference = left.compareBytes(to: right)
+    return difference == 0 ? .same : difference < 0 ? .before : .after
   }
 
   private static func order(_ left: [KeyField], _ right: [KeyField]) -> Order {
@@ -130,21 +126,25 @@ extension PathElement {
   /// As a member's name of `fieldsV1`.
   var memberName: String {
     switch self {
-    case .field(let name): "f:\(name)"
-    case .key(let fields):
-      "k:"
-        + JSONValue.object(
-          JSONObject(fields.map { JSONObject.Member(name: $0.name, value: $0.value) })
-        ).text()
+    case .field(let name): "f:" + name
+    case .key(let fields): Self.memberName(ofKey: fields)
     case .value(let value): "v:\(value.text())"
     case .index(let index): "i:\(index)"
     }
   }
 
+  private static func memberName(ofKey fields: [KeyField]) -> String {
+    var buffer = ByteBuffer(capacity: 64)
+    buffer.write("k:")
+    JSONValue.object(JSONObject(fields.map { JSONObject.Member(name: $0.name, value: $0.value) }))
+      .write(into: &buffer)
+    return buffer.take().text
+  }
+
   /// Nil for a name of another kind, which a later version may know: it is passed over.
   init?(memberName name: String) throws(FieldSetError) {
     let rest = String(name.utf8.dropFirst(2)) ?? ""
-    if name.utf8.starts(with: "f:".utf8) {
+    if name.hasPrefix(bytes: "f:") {
       self = .field(rest)
     } else if name.utf8.starts(with: "v:".utf8) {
       self = .value(try Self.value(rest, of: name))
