@@ -12,6 +12,9 @@ public protocol Reconciler: Sendable {
   /// Whether one copy acts and the others stand by. A reconciler without a leader must be safe
   /// when every copy acts: each of its steps compares all that it relies on.
   var electsLeader: Bool { get }
+  /// Whether a key waits after a slow write, so that its next plan covers several changes. It suits
+  /// reconcilers that summarize many pods. False by default.
+  var batchesChanges: Bool { get }
   /// Names it in Events, as Kubernetes does: `source.component`, `reportingComponent`.
   var eventSource: String { get }
   /// Whose the fields that it writes become: the program's name, as in Kubernetes.
@@ -40,6 +43,8 @@ public protocol Reconciler: Sendable {
 extension Reconciler {
   /// `deployment-controller`, as kube-controller-manager names most.
   public var eventSource: String { "\(name)-controller" }
+
+  public var batchesChanges: Bool { false }
 
   public var fieldManager: String { "kube-controller-manager" }
 
@@ -84,6 +89,8 @@ public struct PlanContext: Sendable {
   public var index: (any ViewIndex)?
   /// The registry shows this to webhooks and policies.
   @Indirect public var admission = AdmissionContext()
+  /// The registry keeps the last pod that it has created for this plan.
+  @IndirectOptional public var lastPod: PreparedPod?
   public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {

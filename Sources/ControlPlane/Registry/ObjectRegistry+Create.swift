@@ -12,6 +12,42 @@ extension ObjectRegistry {
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
+    let attempt = Attempt(operation: .create, kind: kind)
+    let admission = context.admission
+    let isReplicable = kind == .pod && view.admission.mutating.isEmpty
+    var object: JSONObject
+    if isReplicable, let replica = context.lastPod?.replica(for: json) {
+      object = replica
+      object.edit("metadata") { $0["uid"] = .string(ObjectNames.uid(&context.random)) }
+      try admitNamespace(of: kind, object, in: view, into: &transaction)
+    } else {
+      object = try prepared(new: json, of: kind, in: view, &context, &transaction)
+      if isReplicable { context.lastPod = PreparedPod(sent: json, prepared: object) }
+    }
+    let key = Self.key(of: kind, object)
+    if let other = view[key] {
+      if admission.admitsIdleWrites {
+        try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      }
+      throw other.meta.isBeingDeleted
+        ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
+    }
+    let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
+    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    transaction.expect(.object(key), modRevision: 0)
+    transaction.put(key, object)
+    transaction.writes += allocations
+    if kind == .pod {
+      try ServiceAccountAdmission.checkSecrets(of: object, replacing: nil, in: view)
+    }
+    try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
+  }
+
+  /// Returns a new object after defaults, mutating admission and validation.
+  private func prepared(
+    new json: JSONObject, of kind: Kind, in view: ClusterView, _ context: inout PlanContext,
+    _ transaction: inout ObjectTransaction
+  ) throws(Rejection) -> JSONObject {
     let rules = KindRules[kind]
     let attempt = Attempt(operation: .create, kind: kind)
     let admission = context.admission
@@ -34,23 +70,12 @@ extension ObjectRegistry {
     rules.completion(&object)
     rules.newStatus(&object)
     object = object.inWrittenForm(of: kind)
-    let key = try Self.checkedKey(of: kind, object, rules, sentAs: context.manager?.apiVersion)
-    if let other = view[key] {
-      if admission.admitsIdleWrites {
-        try judge(object, attempt, in: view, admission, notes: &transaction.notes)
-      }
-      throw other.meta.isBeingDeleted
-        ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
+    let apiVersion = context.manager?.apiVersion
+    let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
+    guard errors.isEmpty else {
+      throw .invalid(kind, name: object["metadata"]?["name"]?.string ?? "", errors)
     }
-    let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
-    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
-    transaction.expect(.object(key), modRevision: 0)
-    transaction.put(key, object)
-    transaction.writes += allocations
-    if kind == .pod {
-      try ServiceAccountAdmission.checkSecrets(of: object, replacing: nil, in: view)
-    }
-    try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
+    return object
   }
 
   /// Returns the object with its type, its name, its uid and its time of creation.
@@ -211,15 +236,8 @@ extension ObjectRegistry {
       || namespace.json["status"]?["phase"]?.string == "Terminating"
   }
 
-  /// The object's key, once its metadata is known to be good.
-  private static func checkedKey(
-    of kind: Kind, _ object: JSONObject, _ rules: KindRules, sentAs apiVersion: String?
-  ) throws(Rejection) -> ObjectKey {
-    let meta = object["metadata"]
-    let name = meta?["name"]?.string ?? ""
-    let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
-    guard errors.isEmpty else { throw .invalid(kind, name: name, errors) }
-    return ObjectKey(
-      kind, namespace: kind.isNamespaced ? meta?["namespace"]?.string ?? "" : "", name: name)
+  private static func key(of kind: Kind, _ object: JSONObject) -> ObjectKey {
+    let meta = AnyKind.Object(object).metadata
+    return ObjectKey(kind, namespace: kind.isNamespaced ? meta.namespace : "", name: meta.name)
   }
 }

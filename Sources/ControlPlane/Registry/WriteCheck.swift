@@ -27,6 +27,8 @@ public enum WriteCheck {
       switch write {
       case .put(let key, let value), .putEvent(let key, let value):
         try checkKey(key)
+        let json = transaction.written.first { $0.value == value }?.json
+        if let json, JSONValue.object(json).isPlainlyReadable(depthMax: depthMax) { continue }
         try checkSyntax(of: value, at: key, in: view)
       case .delete: break
       }

@@ -75,7 +75,8 @@ extension Validator {
   fileprivate mutating func changedMetadata(
     of object: JSONObject, replacing old: JSONObject, _ kind: Kind, _ rules: KindRules
   ) {
-    guard object["metadata"] != old["metadata"] else { return }
+    let (new, before) = (object["metadata"]?.object, old["metadata"]?.object)
+    guard new?.without("managedFields") != before?.without("managedFields") else { return }
     metadata(of: object, kind: kind, rules)
     metadataUpdate(object, replacing: old)
   }

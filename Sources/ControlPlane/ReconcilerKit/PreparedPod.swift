@@ -1,0 +1,50 @@
+public import JSON
+import Objects
+
+/// A new pod after defaults, admission and validation. A controller's next pod usually differs from
+/// it only in its generated name, so the registry copies the result instead of repeating the work.
+public struct PreparedPod: Sendable {
+  private let sent: JSONObject
+  private var prepared: JSONObject
+
+  public init(sent: JSONObject, prepared: JSONObject) {
+    (self.sent, self.prepared) = (sent, prepared)
+  }
+
+  /// Returns the prepared form of another pod, still with this one's uid. Returns nil unless the
+  /// other pod is a replica of this one.
+  public mutating func replica(for pod: JSONObject) -> JSONObject? {
+    let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(sent).metadata)
+    var renamed = pod
+    renamed.edit("metadata") { $0["name"] = .string(own.name) }
+    // Without a controller, each pod gets a token volume with a name of its own.
+    guard Self.differInSuffix(meta.name, own.name), renamed == sent,
+      meta.ownerReferences.contains(where: { $0.controller == true })
+    else { return nil }
+    keepTexts()
+    var replica = prepared
+    replica.edit("metadata") { $0["name"] = .string(meta.name) }
+    return replica
+  }
+
+  /// Returns whether the names differ at most in five final letters or digits, so that both are
+  /// valid if one is.
+  private static func differInSuffix(_ name: String, _ other: String) -> Bool {
+    name.utf8.count > 5 && name.utf8.dropLast(5).elementsEqual(other.utf8.dropLast(5))
+      && [name, other].allSatisfy { $0.utf8.suffix(5).allSatisfy(isSuffixByte) }
+  }
+
+  private static func isSuffixByte(_ byte: UInt8) -> Bool {
+    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
+      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+  }
+
+  /// Encodes the large parts once for all replicas.
+  private mutating func keepTexts() {
+    prepared.edit("spec") { $0 = $0.withText }
+    prepared.edit("metadata") { meta in
+      guard let entries = meta["managedFields"]?.array else { return }
+      meta["managedFields"] = .array(entries.map { $0.object.map { .object($0.withText) } ?? $0 })
+    }
+  }
+}
