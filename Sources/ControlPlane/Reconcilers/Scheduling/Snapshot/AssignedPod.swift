@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// A pod that takes room on a node, or for which a plan holds room there.
@@ -41,11 +42,36 @@ struct AssignedPod {
 
 /// Pods that no affinity and no spread constraint can tell apart. A term is matched against each
 /// cohort, and not against each pod.
-struct Cohort: Hashable {
+final class Cohort: Hashable, Sendable {
   let namespace: String
   let labels: [String: String]
   let neighbours: PodNeighbours?
   let standing: Standing
+  /// Computed once, because a cohort is a member of many sets.
+  private let digest = Memo<Int>()
+
+  init(namespace: String, labels: [String: String], neighbours: PodNeighbours?, standing: Standing)
+  {
+    (self.namespace, self.labels) = (namespace, labels)
+    (self.neighbours, self.standing) = (neighbours, standing)
+  }
+
+  static func == (left: Cohort, right: Cohort) -> Bool {
+    left === right
+      || left.standing == right.standing && left.namespace == right.namespace
+        && left.labels == right.labels && left.neighbours == right.neighbours
+  }
+
+  func hash(into hasher: inout Hasher) {
+    let digest = digest.value {
+      var hasher = Hasher()
+      hasher.combine(namespace)
+      hasher.combine(labels)
+      hasher.combine(neighbours)
+      return hasher.finalize()
+    }
+    hasher.combine(digest)
+  }
 
   enum Standing {
     case staying

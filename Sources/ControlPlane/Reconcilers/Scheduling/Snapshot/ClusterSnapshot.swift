@@ -10,6 +10,7 @@ struct ClusterSnapshot {
   private(set) var cohorts: [Cohort: [Int: Int64]] = [:]
   /// The cohorts whose affinities may bear on other pods.
   private(set) var minding: Set<Cohort> = []
+  private var cohortIndex = CohortIndex()
   private(set) var crowds: [Siblings: Crowd] = [:]
   /// How many pods have each priority.
   private(set) var priorities: [Int64: Int64] = [:]
@@ -43,6 +44,11 @@ struct ClusterSnapshot {
 
   func node(named name: String) -> NodeState? { places[name].map { nodes[$0] } }
 
+  /// Returns at least the cohorts that a term of this one selects, or whose terms select this one.
+  func cohorts(near cohort: Cohort) -> [Cohort] {
+    cohortIndex.candidates(for: cohort).map(Array.init) ?? Array(cohorts.keys)
+  }
+
   func hasPod(below priority: Int64) -> Bool { priorities.keys.contains { $0 < priority } }
 
   /// Returns the places that have changed since a version; nil if that was too long ago.
@@ -63,12 +69,15 @@ struct ClusterSnapshot {
 
   private mutating func count(_ resident: AssignedPod, at place: Int, by step: Int64) {
     let cohort = resident.cohort
+    let known = cohorts.count
     cohorts[cohort, default: [:]].count(place, by: step)
     if step < 0, cohorts[cohort]?.isEmpty == true {
       cohorts[cohort] = nil
       minding.remove(cohort)
-    } else if cohort.neighbours?.hasAffinities == true {
-      minding.insert(cohort)
+      cohortIndex.remove(cohort)
+    } else if cohorts.count > known {
+      if cohort.neighbours?.hasAffinities == true { minding.insert(cohort) }
+      cohortIndex.insert(cohort)
     }
     priorities.count(resident.priority, by: step)
     if let group = resident.group, cohort.standing == .staying { groups.count(group, by: step) }

@@ -43,7 +43,7 @@ struct Neighbourhood {
     self.init(of: applicant.cohort, namespaceLabels: snapshot.namespaceLabels)
     let terms = own.neighbours?.spread ?? []
     spreads = SpreadCount.all(of: terms, for: applicant, snapshot.nodes)
-    for cohort in own.neighbours == nil ? Array(snapshot.minding) : Array(snapshot.cohorts.keys) {
+    for cohort in snapshot.cohorts(near: own) {
       let (bearings, spreading) = (bearings(of: cohort), spreads(counting: cohort))
       guard !bearings.isEmpty || !spreading.isEmpty else { continue }
       for (place, pods) in snapshot.cohorts[cohort] ?? [:] {
