@@ -134,6 +134,31 @@ import Testing
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
+  @Test func `for a claim among free volumes`() throws {
+    let visits = try [40, 400].map { volumes in
+      var cluster = try Cluster(applications: 0)
+      let spec: JSONValue = ["accessModes": ["ReadWriteOnce"], "storageClassName": "static"]
+      let size: JSONValue = ["storage": "1Gi"]
+      for number in 0..<volumes {
+        let volume: JSONValue = [
+          "metadata": ["name": .string("v\(number)")],
+          "spec": spec.setting(["capacity"], size).setting(["hostPath"], ["path": "/v"]),
+        ]
+        try cluster.story.user(.create(.persistentVolume, try #require(volume.object)))
+      }
+      cluster.run()
+      _ = cluster.story.takeCost()
+      try cluster.create(
+        .persistentVolumeClaim, "c", ["spec": spec.setting(["resources"], ["requests": size])])
+      cluster.run()
+      let visits = cluster.story.takeCost().visits
+      let claim = cluster.story.view.objects(.persistentVolumeClaim).first
+      #expect(claim?.json["status"]?["phase"] == "Bound")
+      return visits
+    }
+    #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
+  }
+
   @Test func `in objects visited and bytes written`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
       #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))

@@ -191,6 +191,16 @@ public struct ClusterView: Sendable {
     return first(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }
 
+  /// Returns up to `limit` consecutive members of a group. They begin at a non-negative offset, and
+  /// wrap around at the end.
+  public func sample(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
+  {
+    precondition(isFullyIndexed, "the view does not have this group")
+    let all = indexes.byGroup[group]?.items ?? []
+    visit(min(limit, all.count))
+    return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
+  }
+
   /// Returns whether any object of a kind matches, and looks at no more than it must.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
     !first(1, among: slice(of: kind, in: nil), where: matches).isEmpty

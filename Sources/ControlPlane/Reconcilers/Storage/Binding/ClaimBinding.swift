@@ -62,10 +62,22 @@ struct ClaimBinding {
   /// Among equals the claim's name decides, so that claims which come together do not all reach
   /// for the same volume.
   private var bestFit: PersistentVolume? {
+    let hash = Int(CRC32C.checksum(claim.object.keyBytes))
+    if let exact = exactFit(startingAt: hash) { return exact }
     let matches = claim.matches(among: candidates)
     guard let first = matches.first else { return nil }
     let equals = matches.count { $0.worth == first.worth }
-    return matches[Int(CRC32C.checksum(claim.object.key.bytes)) % equals]
+    return matches[hash % equals]
+  }
+
+  /// Returns a volume that offers just what the claim requests, if a short search finds one. No
+  /// volume can fit better, so the others need not be compared.
+  private func exactFit(startingAt offset: Int) -> PersistentVolume? {
+    if context.plantedBug.is(.volumeBoundTwice) { return nil }
+    let least = (Set(claim.accessModes).count, claim.request)
+    return view.sample(32, of: .freeVolumes, startingAt: offset).lazy
+      .compactMap(PersistentVolume.init)
+      .first { $0.worth == least && !claim.matches(among: [$0]).isEmpty }
   }
 
   private var candidates: [PersistentVolume] {
