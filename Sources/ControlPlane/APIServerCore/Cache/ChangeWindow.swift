@@ -14,11 +14,14 @@ final class PastChange: Sendable {
   /// What is kept of an object to tell of it later: its text, and what selectors ask.
   struct Side: Sendable {
     let value: Bytes
-    let facts: SelectableFacts
+    /// Most changes are never matched against a selector, and so need not be parsed.
+    private let deferredFacts: Deferred<SelectableFacts>
+
+    var facts: SelectableFacts { deferredFacts.value }
 
     init(_ object: StoredObject, _ selectable: SelectableFields) {
       value = object.value ?? object.json.bytes
-      facts = SelectableFacts(object, selectable)
+      deferredFacts = Deferred { SelectableFacts(object, selectable) }
     }
   }
 
