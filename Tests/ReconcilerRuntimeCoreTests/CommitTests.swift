@@ -259,3 +259,36 @@ func node(_ name: String) -> Bytes {
     "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"\(name)\",\"uid\":\"u-\(name)\"}}"
   )
 }
+
+@Suite struct `A reconciler that batches changes` {
+  /// The first write for each node takes `write` milliseconds. Returns whether changes that arrive
+  /// right after them are all acted on within `wait` milliseconds.
+  private func acts(
+    batches: Bool = true, nodes: Int = 50, afterWriteOf write: Int, within wait: Int
+  ) -> Bool {
+    let stage = Stage()
+    let process = stage.start([Filler(batchesChanges: batches)]) { $0.commitsMax = nodes }
+    stage.pass(.seconds(1))
+    process.carriage = { isCommit($0) ? .held : .prompt }
+    for node in 0..<nodes { stage.want(1, on: "n\(node)") }
+    stage.pass(.milliseconds(write))
+    process.carriage = { _ in .prompt }
+    process.release()
+    for node in 0..<nodes { stage.want(2, on: "n\(node)") }
+    stage.pass(.milliseconds(wait))
+    return stage.podsMade == 2 * nodes
+  }
+
+  @Test func `waits ten times as long as its last write took, and at most a second`() {
+    #expect(!acts(afterWriteOf: 20, within: 199) && acts(afterWriteOf: 20, within: 200))
+    #expect(acts(nodes: 200, afterWriteOf: 3000, within: 1000))
+  }
+
+  @Test func `hardly delays a single workload`() {
+    #expect(acts(nodes: 1, afterWriteOf: 500, within: 10))
+  }
+
+  @Test func `is the only kind that waits`() {
+    #expect(acts(batches: false, afterWriteOf: 20, within: 0))
+  }
+}

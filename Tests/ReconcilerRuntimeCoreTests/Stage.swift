@@ -11,6 +11,7 @@ import Registry
 struct Filler: Reconciler {
   var name = "filler"
   var electsLeader = true
+  var batchesChanges = false
   var collections: [Objects.Collection] { [.nodes] }
   var order = Plan.Order.independent
   /// Of the nodes that it looks after.

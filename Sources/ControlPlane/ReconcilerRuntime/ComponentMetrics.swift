@@ -120,7 +120,10 @@ public final class ComponentMetrics: Sendable {
       help: "Latest store revision known to this process minus the revision of this informer",
       labels: labels
     ) { [unowned self] in
-      read { Double($0.status.storeRevision - $0.status.informers[place].revision) }
+      read { latest in
+        let informer = latest.status.informers[place]
+        return informer.isFollowed ? Double(latest.status.storeRevision - informer.revision) : 0
+      }
     }
     registry.computedGauge(
       "keelson_informer_silence_seconds", help: "Seconds since the last message from the store",

@@ -67,7 +67,7 @@ public final class ComponentProcess {
 
   /// The reasons for which the component is not ready.
   public var obstacles: [String] {
-    let unlisted = status.informers.filter { !$0.isListed }
+    let unlisted = status.informers.filter { !$0.isReady }
     return unlisted.map { "the informer for \($0.collection.prefix.text) has not synced yet" }
   }
 

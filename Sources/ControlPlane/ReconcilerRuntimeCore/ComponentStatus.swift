@@ -12,8 +12,8 @@ public struct ComponentStatus: Equatable, Sendable {
   public var unreadableKeys: Int
   public var quarantinedKeys: Int
 
-  /// All informers are listed: what is asked of the component is being done or awaits a leader.
-  public var isReady: Bool { informers.allSatisfy(\.isListed) }
+  /// Whether the component acts or can take over.
+  public var isReady: Bool { informers.allSatisfy(\.isReady) }
 }
 
 public struct ReconcilerStatus: Equatable, Sendable {
@@ -51,6 +51,8 @@ public struct ReconcilerStatus: Equatable, Sendable {
 
 public struct InformerStatus: Equatable, Sendable {
   public var collection: Collection
+  /// False while a cold standby leaves the collection out.
+  public var isFollowed: Bool
   public var isListed: Bool
   /// Everything up to it is in the view.
   public var revision: Int64
@@ -59,4 +61,6 @@ public struct InformerStatus: Equatable, Sendable {
   /// Full lists since the start: one, and one for each compaction that was met.
   public var lists: UInt64
   public var objects: Int
+
+  public var isReady: Bool { isListed || !isFollowed }
 }

@@ -14,9 +14,10 @@ struct Commit: Hashable, Sendable {
   let fence: Fence?
   /// By operation: the informer of what it writes, where one follows it.
   let written: [Int?]
-  /// The informers of what it compares.
-  let compared: [Int]
+  /// The keys that it compares.
+  let compared: [Bytes]
   let ticket: WritePipeline.Ticket
+  let sentAt: Instant
 }
 
 /// The candidate's key that won, and when it was created.
@@ -41,6 +42,15 @@ extension ControlComponent {
     /// linear in the number of pods.
     static func pause(afterVisiting objects: Int) -> Duration {
       objects < 200 ? .zero : min(.microseconds(objects * 50), .seconds(1))
+    }
+
+    /// Returns the pause after a write that took so long; see `Reconciler.batchesChanges`.
+    ///
+    /// A new pod takes about ten writes and watch events to become ready, so a busy cluster skips
+    /// the statuses in between. The pause is short if few keys are active, because it would then
+    /// only delay their next step.
+    static func pause(afterWriteOf duration: Duration, activeKeys: Int) -> Duration {
+      min(duration * 10, .milliseconds(10 * activeKeys), .seconds(1))
     }
   }
 
@@ -212,16 +222,13 @@ extension ControlComponent {
       hosted[index][run: key]?.fail()
       return
     }
-    let compared = informers.indices.filter { informer in
-      transaction.compares.contains { $0.key.hasPrefix(informers[informer].prefix) }
-    }
     hosted[index].inFlight += 1
     hosted[index][run: key]?.inFlight += 1
     let ticket = pipeline.rebase(&request, of: transaction, in: view)
     let commit = Commit(
       reconciler: index, term: hosted[index].term, key: key, fence: fence,
       written: transaction.writes.map { informerOfCollection[$0.key.collection] },
-      compared: compared, ticket: ticket)
+      compared: transaction.compares.map(\.key), ticket: ticket, sentAt: now.instant)
     call(.txn(request), for: .commit(commit))
   }
 
@@ -270,6 +277,11 @@ extension ControlComponent {
     switch answer {
     case .txn(let response) where response.succeeded:
       noteWrites(commit, response, in: &run)
+      if hosted[index].reconciler.batchesChanges {
+        let pause = Bounds.pause(
+          afterWriteOf: now.instant - commit.sentAt, activeKeys: hosted[index].queue.count)
+        run.pause = max(run.pause, pause)
+      }
     case .txn(let response):
       if isFenced, let fence = commit.fence { return fenceLost(index, created: fence.created) }
       if isStandby { lastStandbyConflict = now.instant }
@@ -278,7 +290,9 @@ extension ControlComponent {
       if commit.ticket.isShared { run.isPlannedAgain = true }
       // Planned again with what the store has now.
       let revision = response.header?.revision ?? 0
-      for informer in commit.compared where informers[informer].revision < revision {
+      for informer in informers.indices where informers[informer].revision < revision {
+        let prefix = informers[informer].prefix
+        guard commit.compared.contains(where: { $0.hasPrefix(prefix) }) else { continue }
         run.need(informer, revision)
         want(informer, revision)
       }

@@ -126,6 +126,7 @@ extension ControlComponent {
     }
     guard case .standing = candidacy, isOldest(created, of: name) else { return }
     note("elected leader", warning: false, [["reconciler", name], ["created", "\(created)"]])
+    if isDormant { endDormancy() }
     readFreshness(index, created: created)
   }
 

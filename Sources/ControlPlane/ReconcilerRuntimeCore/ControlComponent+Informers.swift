@@ -38,6 +38,27 @@ extension ControlComponent {
     goOn(index, informers[index].take(delivery, now: now.instant, random: &random))
   }
 
+  func isFollowed(_ collection: Collection) -> Bool { !isDormant || collection == .candidates }
+
+  /// Begins to follow the collections that a cold standby has left out.
+  mutating func endDormancy() {
+    let unfollowed = informers.indices.filter { !isFollowed(collections[$0]) }
+    isDormant = false
+    for index in unfollowed { goOn(index, informers[index].beginListing()) }
+  }
+
+  mutating func listed(_ index: Int, _ answer: StoreResult) {
+    let next = informers[index].take(answer, now: now.instant, random: &random)
+    // No reconciler acts before the first list is complete, so its pages are decoded as they arrive.
+    // To decode a large cluster in one step would take longer than the lease lasts.
+    if case .list = next, case .range(let page) = answer, !informers[index].isListed,
+      !collections[index].isGroup, collections[index] != .objects(.customResourceDefinition)
+    {
+      apply(page.kvs.map { Informer.Change(key: $0.key, value: $0) }, to: index)
+    }
+    goOn(index, next)
+  }
+
   /// Does what an informer asks for, and takes over what it has found.
   mutating func goOn(_ index: Int, _ next: Informer.Next?) {
     switch next {

@@ -30,6 +30,9 @@ public struct ControlComponent: Core, Sendable {
     /// How much later than the leader's process a standby plans what elects nobody: long enough
     /// that it then finds it done, short beside a lease.
     public var standbyDelay = Duration.seconds(1)
+    /// Whether the process watches only the elections until it wins one. It then costs almost
+    /// nothing as a standby, but must list all objects before it can take over.
+    public var isColdStandby = false
     /// New pods run as service accounts that are there, see `ObjectRegistry`.
     public var hasServiceAccounts = false
     /// Writes are shown to the cluster's webhooks and policies, see `ObjectRegistry`.
@@ -100,6 +103,8 @@ public struct ControlComponent: Core, Sendable {
   var view = ClusterView()
   /// The objects that the current plan has looked at.
   let visitCount = Guarded(0)
+  /// Whether the process is a cold standby that has not won an election yet.
+  var isDormant: Bool
   var held = HeldEvents()
   /// When a write of this process last conflicted with another one while it was a standby.
   var lastStandbyConflict: Instant?
@@ -138,6 +143,7 @@ public struct ControlComponent: Core, Sendable {
     precondition(
       Set(reconcilers.map(\.name)).count == reconcilers.count, "a reconciler's name is its own")
     self.configuration = configuration
+    isDormant = configuration.isColdStandby && reconcilers.contains(where: \.electsLeader)
     session = SessionLease(seconds: configuration.leaseSeconds)
     quarantine = Quarantine(after: configuration.crashes)
     random = PRNG(seed: configuration.entropy)
@@ -220,7 +226,9 @@ public struct ControlComponent: Core, Sendable {
     life = .running
     // What the dead process had under way is carried out before that or refused by its fence.
     if let lease = configuration.formerLease { call(.leaseRevoke(id: lease), for: .formerLease) }
-    for index in informers.indices { goOn(index, informers[index].beginListing()) }
+    for index in informers.indices where isFollowed(collections[index]) {
+      goOn(index, informers[index].beginListing())
+    }
   }
 
   private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
@@ -231,8 +239,7 @@ public struct ControlComponent: Core, Sendable {
       return
     }
     switch purpose {
-    case .list(let index):
-      goOn(index, informers[index].take(answer, now: now.instant, random: &random))
+    case .list(let index): listed(index, answer)
     case .leaseGrant: sessionGranted(answer)
     case .leaseKeepAlive(let lease): sessionRenewed(lease, answer)
     // Gone, or gone already; where nobody answers, it lapses.
@@ -335,7 +342,8 @@ public struct ControlComponent: Core, Sendable {
       reconcilers: hosted.map(\.status),
       informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
         InformerStatus(
-          collection: collection, isListed: informer.isListed, revision: informer.revision,
+          collection: collection, isFollowed: isFollowed(collection), isListed: informer.isListed,
+          revision: informer.revision,
           lastHeard: informer.lastHeard, lists: informer.listCount,
           objects: view.objects(in: collection).count)
       },

@@ -11,16 +11,16 @@ extension Informer {
     var changes: [Change] = []
     var known = known
     for value in found {
-      while let first = known.first, first.key.bytes < value.key {
-        changes.append(Change(key: first.key.bytes, value: nil))
+      while let first = known.first, first.keyBytes < value.key {
+        changes.append(Change(key: first.keyBytes, value: nil))
         known.removeFirst()
       }
-      if let first = known.first, first.key.bytes == value.key {
+      if let first = known.first, first.keyBytes == value.key {
         known.removeFirst()
         if first.modRevision == value.modRevision { continue }
       }
       changes.append(Change(key: value.key, value: value))
     }
-    return changes + known.map { Change(key: $0.key.bytes, value: nil) }
+    return changes + known.map { Change(key: $0.keyBytes, value: nil) }
   }
 }

@@ -217,11 +217,13 @@ struct ClusterCommands {
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
+    // A standby on the leader's host does not outlive the host, and the supervisor restarts a leader
+    // that exits. A second copy of all objects would add little.
     let flags =
       clientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
         "--lease-file", folder.lease(of: component.name),
-      ] + (plan.membership.map { ["--host", $0.host.name] } ?? [])
+      ] + (plan.membership.map { ["--host", $0.host.name] } ?? ["--cold-standby"])
     switch component.role {
     case .controllerManager:
       let options = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()

@@ -53,6 +53,10 @@ struct ComponentCommand: Sendable {
       "leader-elect-lease-duration", .duration, default: "10s",
       help: "how long other instances wait before they replace a failed leader, in whole seconds")
     flags.declare(
+      "cold-standby", .boolean,
+      help: "load no objects until this instance wins a leader election; this saves CPU and "
+        + "memory, but a failover takes longer")
+    flags.declare(
       "host", .text, help: "host name that identifies this instance in leader election")
     flags.declare(
       "lease-file", .text,
@@ -225,6 +229,7 @@ struct ComponentCommand: Sendable {
     _ values: FlagValues, _ chosen: [any Reconciler], on address: SocketAddress, logger: Logger
   ) -> Int32 {
     do {
+      Machine.keepHeap(blockBytes: 1 << 20, freeBytes: 2 << 20)
       let loop = try EventLoop()
       try loop.respondToLivenessProbes()
       let ending = Ending(loop: loop) {
@@ -241,6 +246,7 @@ struct ComponentCommand: Sendable {
         entropy: Machine.randomWord())
       configuration.hasServiceAccounts = isControllerManager
       configuration.hasAdmissionRules = true
+      configuration.isColdStandby = values.boolean("cold-standby")
       configuration.leaseSeconds =
         values.duration("leader-elect-lease-duration").milliseconds / 1000
       let api = try values.apiAccess(servers: "master")

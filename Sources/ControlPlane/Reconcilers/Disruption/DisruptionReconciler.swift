@@ -10,6 +10,7 @@ public struct DisruptionReconciler: Reconciler {
   public let name = "disruption"
   public let eventSource = "controllermanager"
   public let electsLeader = true
+  public let batchesChanges = true
   public let collections: [Collection]
 
   /// A pod that is listed as disrupted and is not deleted within this time counts again.

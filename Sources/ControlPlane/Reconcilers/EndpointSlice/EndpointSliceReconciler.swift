@@ -9,6 +9,7 @@ public import ReconcilerKit
 public struct EndpointSliceReconciler: Reconciler {
   public let name = "endpointslice"
   public let electsLeader = true
+  public let batchesChanges = true
   public let eventSource = "endpoint-slice-controller"
   public let collections: [Collection] = [
     .objects(.service), .objects(.pod), .objects(.node), .objects(.endpointSlice),

@@ -8,6 +8,7 @@ public import ReconcilerKit
 public struct EndpointsReconciler: Reconciler {
   public let name = "endpoints"
   public let electsLeader = true
+  public let batchesChanges = true
   public let eventSource = "endpoint-controller"
   public let collections: [Collection] = [
     .objects(.service), .objects(.pod), .objects(.endpoints),

@@ -24,6 +24,7 @@ public protocol WorkloadController: Reconciler {
 
 extension WorkloadController {
   public var electsLeader: Bool { true }
+  public var batchesChanges: Bool { true }
   public var watches: [Kind] { [] }
   public var collections: [Collection] {
     ([kind] + owns + watches).sorted { $0.plural < $1.plural }.map(Collection.objects)
