@@ -27,6 +27,8 @@ REPLICAS = 15
 APPS_PER_NAMESPACE = 200
 CHURN_SECONDS = 30
 DELETIONS_PER_SECOND = 20
+# The largest quota that etcd recommends. The default is 2 GiB.
+STORE_QUOTA_BYTES = 8 << 30
 MEMORY_MIB_MAX = 6 * 1024
 P99_MILLISECONDS_MAX = 100
 
@@ -68,7 +70,7 @@ def churn(client: Client, pods: list[str]) -> dict[str, list[float]]:
 def measure(namespace_count: int) -> int:
     namespaces = [f"team-{number}" for number in range(namespace_count)]
     pod_count = namespace_count * APPS_PER_NAMESPACE * REPLICAS
-    with systems.keelson(pod_count // 30) as control_plane:
+    with systems.keelson(pod_count // 30, f"--quota-backend-bytes={STORE_QUOTA_BYTES}") as control_plane:
         client = Client(control_plane.api)
         meter = Meter(control_plane.pids)
         with meter.measuring():

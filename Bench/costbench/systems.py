@@ -31,8 +31,8 @@ class KeelsonAPI(API):
 
 
 @contextlib.contextmanager
-def keelson(nodes: int) -> Iterator[ControlPlane]:
-    with lab.Cluster("--runtime=process", "--nodes=0", "--members", "3") as cluster:
+def keelson(nodes: int, *flags: str) -> Iterator[ControlPlane]:
+    with lab.Cluster("--runtime=process", "--nodes=0", "--members", "3", *flags) as cluster:
         pids = {name: cluster.pid(name) for name in sorted(file.stem for file in Path(cluster.folder).glob("run/*.pid"))}
         pids |= {command.split()[1]: pid for pid, command in isolation.processes().items()
                  if command.startswith(lab.KEELSON) and pid not in pids.values()}
