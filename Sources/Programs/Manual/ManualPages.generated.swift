@@ -1131,7 +1131,7 @@ import PackageDescription
 
 let package = Package(
   name: "greeter",
-  dependencies: [.package(url: "URL/keelson.git", from: "0.1.7")],
+  dependencies: [.package(url: "URL/keelson.git", from: "0.1.8")],
   targets: [
     .executableTarget(name: "greeter", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")])
   ])
@@ -6647,9 +6647,9 @@ The output starts with the processes on this host. The cluster follows:
   Backup:      none yet
 
   HOST  STATUS           VERSION  NODE      DISK FREE  CLOCK  CERTS  CA
-  c1    OK               0.1.7    Ready     76.4 GiB   +0s    364d   3649d
-  c2    OK               0.1.7    Ready     76.4 GiB   +0s    364d   3649d
-  c3    HostUnreachable  0.1.7    NotReady  ?          ?      ?      ?
+  c1    OK               0.1.8    Ready     76.4 GiB   +0s    364d   3649d
+  c2    OK               0.1.8    Ready     76.4 GiB   +0s    364d   3649d
+  c3    HostUnreachable  0.1.8    NotReady  ?          ?      ?      ?
 
   WARNING HostUnreachable: host c3 (10.0.0.3) is unreachable: connection timed out; the store loses quorum if one more member fails
     -> start the host and check its network; if it is running, run 'keelson status' there
@@ -7570,7 +7570,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.7`.
+node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.8`.
 
 ## Version skew policy
 
@@ -11270,6 +11270,8 @@ so that clients can resume watches.
 - **Large values are shared.** Swift copies a struct field by field, and one run of a reconciler can read thousands of
   objects. Object metadata and fields that are cached from an object's JSON are therefore stored in immutable classes.
   Performance-critical loops use `mutating` methods, which access large values without copying them.
+- **Common parts of objects are held once, as text.** Containers, labels and managed fields repeat across the pods and
+  versions of a workload. A process parses and checks each distinct one at most once (`SharedSubtrees`).
 - **Strings from outside the process are compared as bytes.** Swift's `String` treats canonically equivalent Unicode
   sequences as equal, and merges a separator with a following combining mark. Code that compares identities, keys, paths
   or shell words therefore uses the functions in `String+Bytes.swift`, which operate on bytes.
@@ -11346,6 +11348,17 @@ Three reconcilers do not use leader election: `dispatcher`, which tells nodes wh
 `mirror-pods`, which process the nodes' reports about pods. All three run in every replica, so pods start without waiting
 for an election. A standby replica runs them one to two seconds after the leader, or five seconds after a leader
 that is overloaded.
+
+With `--cold-standby`, a replica loads no objects and runs no reconcilers until it wins an election. It then costs almost
+nothing as a standby, but it must list all objects before it can take over. `keelson up` uses this flag because its
+replicas share one host. If the leader's process is stopped instead of restarted, new pods there wait up to 10 s for the
+election.
+
+## Behavior under load
+
+When many workloads change at once, their reconcilers wait between two writes for the same object, so that one status
+update covers several changes. The same applies to endpoints and disruption budgets. The delay is ten times the duration
+of the last write, but at most 10 ms for each object that the reconciler is working on, and at most a second.
 
 ## Health checks and metrics
 
