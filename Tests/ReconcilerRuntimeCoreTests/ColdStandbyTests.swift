@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import Objects
 import ReconcilerRuntimeCore
 import Testing
