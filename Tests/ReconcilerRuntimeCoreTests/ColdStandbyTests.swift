@@ -6,9 +6,8 @@ import Testing
 
 @Suite struct `A cold standby` {
   private func start(on stage: Stage) -> Process {
-    stage.start([Filler(), Filler(name: "leaderless", electsLeader: false, prefix: "free")]) {
-      $0.isColdStandby = true
-    }
+    let leaderless = Filler(name: "leaderless", electsLeader: false, prefix: "free")
+    return stage.start([Filler(prefix: "n"), leaderless]) { $0.isColdStandby = true }
   }
 
   private func objectCount(_ process: Process) -> Int? {

@@ -39,6 +39,7 @@ import Testing
     ]
     for (name, image) in pods {
       let intent = pod(name, image: image, isControlled: isControlled)
+      alone.context = together.context
       alone.context.lastPod = nil
       #expect(try together.commit(intent).writes == alone.commit(intent).writes, "\(name)")
     }
