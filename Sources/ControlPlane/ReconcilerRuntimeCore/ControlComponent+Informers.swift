@@ -49,7 +49,7 @@ extension ControlComponent {
 
   mutating func listed(_ index: Int, _ answer: StoreResult) {
     let next = informers[index].take(answer, now: now.instant, random: &random)
-    // No reconciler acts before the first list is complete, so its pages are decoded as they arrive.
+    // No reconciler acts before the first list is complete, so each page is decoded on arrival.
     // To decode a large cluster in one step would take longer than the lease lasts.
     if case .list = next, case .range(let page) = answer, !informers[index].isListed,
       !collections[index].isGroup, collections[index] != .objects(.customResourceDefinition)

@@ -217,8 +217,8 @@ struct ClusterCommands {
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
-    // A standby on the leader's host does not outlive the host, and the supervisor restarts a leader
-    // that exits. A second copy of all objects would add little.
+    // A standby on the leader's host does not outlive the host, and the supervisor restarts a
+    // leader that exits. A second copy of all objects would add little.
     let flags =
       clientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",

@@ -106,7 +106,8 @@ def declaration(name: str, types: dict[str, list[Field]], listed: set[str]) -> s
 def main() -> None:
     listed = read_types("views.txt")
     types = read_types("types.txt") | {name: fields for name, fields in listed.items() if fields}
-    pending, namespaces = list(listed), defaultdict(set)
+    pending = list(listed)
+    namespaces: dict[str, set[str]] = defaultdict(set)
     while pending:
         name = pending.pop()
         names = namespaces[swift_name(name).split(".")[0]]

@@ -173,7 +173,7 @@ extension ManagedFields.Entry {
   }
 
   /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the
-  /// entry, so it gives up on large sets and on list elements, whose names can be spelled otherwise.
+  /// entry, so it gives up on large sets and on list elements, whose names have many spellings.
   private static func lacks(_ paths: FieldSet, _ text: JSONObject) -> Bool {
     paths.nodes.count <= 16
       && paths.nodes.allSatisfy { node in
