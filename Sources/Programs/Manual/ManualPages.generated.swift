@@ -7623,6 +7623,8 @@ If you run Compose projects, also read "Upgrade from an earlier release" in `kee
 Two different Keelson releases have the version number 0.1.0. The following notes apply only to the first one, which has
 no `keelson upgrade` command:
 
+- The store of the first 0.1.0 release cannot write snapshots, so `keelson upgrade apply` skips the backup and says so.
+  To keep a copy, run `keelson down`, copy the cluster directory and run `keelson up` before you install the new version.
 - When an API server of the first 0.1.0 release stops, it closes connections that have not yet carried a request.
   kubectl automatically retries on a new connection.
 - Store members of the first 0.1.0 release stop without completing requests. To avoid failed requests,

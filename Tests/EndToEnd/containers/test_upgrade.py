@@ -105,6 +105,7 @@ class InPlace(unittest.TestCase):
             said = self.keelson("upgrade", "apply").stdout
             load.pass_a_round()
         self.assertEqual(load.failures, [])
+        self.assertRegex(said, "backup +skipped" if FIRST_RELEASE else "backup +saved")
         self.assertRegex(said, "apiserver-1 +replaced without closing its sockets")
         self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
         self.assertIn("All processes", self.keelson("upgrade", "apply").stdout)

@@ -1,17 +1,21 @@
 import Base
 import ClusterCore
 import CommandKit
+import EtcdAPI
 import EventLoop
 import Linux
 import StoreClient
 
-/// The backup that `keelson upgrade apply` takes before it changes anything. It uses only store
-/// calls that every release has. The caller must have the lock of `up`.
+/// The backup that `keelson upgrade apply` takes before it changes anything. The caller must have
+/// the lock of `up`.
 struct PreUpgradeBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
+
+  /// gRPC's status code for an unknown method.
+  private static let unimplemented: UInt32 = 12
 
   private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
 
@@ -35,6 +39,9 @@ struct PreUpgradeBackup {
       }
       try target.prune(after: path, retention: settings.retention)
       steps.done("backup", "saved in \(path)")
+    } catch StoreError.status(let status) where status.code == Self.unimplemented {
+      // Only an upgrade can give such a store the means to take a backup.
+      steps.done("backup", "skipped: the running store is too old to write snapshots")
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       throw CommandError(
