@@ -9171,7 +9171,7 @@ swift run -c release storebench --members 3 --clients 128 --rounds 1
 
 **Hardware.** Unless a section says otherwise, timings are from
 Keelson 0.1.5 on one virtual machine with two AMD EPYC cores (family 25, model 1),
-23 GiB of memory, an ext4 disk and Debian 12. Each result is from a single run. The machine shares its host with other
+23 GiB of memory, an ext4 disk and Debian 12. Each is from a single run. The machine shares its host with other
 machines, so ratios are more reliable than absolute times. Servers and load generators share the two cores.
 
 A hollow node is a simulated node that runs no containers. PSS (proportional set size) counts shared memory once, and RSS
@@ -9184,19 +9184,19 @@ fails if a value that it reads differs from the value that was written. In the f
 the path of a second etcd version to compare.
 
 ```sh
-swift run -c release storebench --etcd etcd,ETCD --reads read-lin --rounds 1 --window 2s
+swift run -c release storebench --etcd etcd,ETCD --members 3 --clients 1000 --reads read-lin --rounds 5 --window 2s
 ```
 
-The table shows the CPU time of three members together, in microseconds per request. Reads are linearizable.
+The table shows the CPU time of three members together, in microseconds per request, with 1,000 clients. Reads are
+linearizable. The figures are medians of five rounds, for Keelson 0.1.8 on two Intel Xeon cores at 2 GHz.
 
-| Request | Clients | Keelson | etcd 3.4.23 | etcd 3.5.1 | Keelson requests/s | Best etcd requests/s |
-|---|---|---|---|---|---|---|
-| Put | 1 | 851 | 1,656 | 1,658 | 1,117 | 745 |
-| Put | 128 | 35 | 281 | 252 | 34,243 | 6,398 |
-| Put | 1,000 | 24 | 216 | 243 | 52,715 | 8,221 |
-| Read | 1 | 274 | 588 | 614 | 3,985 | 2,364 |
-| Read | 128 | 15 | 220 | 123 | 75,264 | 13,677 |
-| Read | 1,000 | 9 | 294 | 113 | 100,909 | 15,407 |
+| Request | Keelson | etcd 3.4.23 | etcd 3.5.1 | Keelson requests/s | Best etcd requests/s |
+|---|---|---|---|---|---|
+| Put | 33 | 267 | 310 | 43,731 | 6,676 |
+| Read | 14 | 330 | 103 | 72,149 | 16,146 |
+
+Keelson's advantage is smaller with fewer clients, because it handles fewer requests in each batch. With `--clients 1`,
+Keelson 0.1.5 used about half of etcd's CPU time.
 
 To measure JSON and authenticated requests, run
 `storebench --workloads gateway,auth --members 3 --clients 128 --reads read-lin --rounds 1 --window 2s`.
@@ -9226,20 +9226,48 @@ both the same requests, with pod templates of 4 kB, and reads the results back. 
 
 ```sh
 micromamba create -y -p .build/kubernetes -c conda-forge kubernetes-server=1.34 etcd
-Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100 --runs 1 services jobs rollouts deployment
+Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100
 ```
 
-CPU time and memory cover the store and the control plane, but not the nodes. Keelson runs a standby scheduler and
-controller manager, and uses TLS for the store. Kubernetes does neither, and has no client rate limits.
+CPU time and memory cover the store and the control plane, but not the nodes. Keelson uses TLS for the store, and runs a
+standby scheduler and controller manager that load no objects. A multi-host cluster uses more, because its standbys
+keep all objects in memory. Kubernetes runs without standbys, store TLS or client rate limits.
 
-Each cell shows Keelson 0.1.7, then Kubernetes 1.34, for 100 pods on two Intel Xeon cores at 2 GHz.
+Each cell shows Keelson 0.1.8, then Kubernetes 1.34, for 100 items (pods or namespaces). The figures are medians of five
+alternating runs on two Intel Xeon cores at 2 GHz.
 
-| Workload | CPU milliseconds per pod | Peak PSS in MiB | Seconds |
+| Workload | CPU milliseconds per item | Peak PSS in MiB | Seconds |
 |---|---|---|---|
-| A Service and a Deployment for each pod | 53 / 233 | 215 / 773 | 3.4 / 12.8 |
-| Jobs of one pod | 33 / 183 | 180 / 751 | 2.2 / 10.1 |
-| Rolling updates of 20 Deployments | 58 / 298 | 205 / 889 | 3.9 / 16.1 |
-| One Deployment behind a Service | 15 / 66 | 140 / 670 | 1.0 / 3.7 |
+| One Deployment behind a Service | 10.5 / 83.2 | 135 / 663 | 0.9 / 4.7 |
+| A Service and a Deployment for each pod | 36.3 / 243.8 | 173 / 781 | 3.0 / 13.3 |
+| Jobs of one pod | 30.0 / 207.2 | 165 / 745 | 2.8 / 11.6 |
+| One Indexed Job | 17.3 / 132.2 | 128 / 685 | 1.5 / 8.3 |
+| Deployments under a ResourceQuota | 13.5 / 80.0 | 139 / 667 | 1.1 / 4.3 |
+| Empty namespaces | 4.2 / 21.1 | 86 / 540 | 0.3 / 1.3 |
+| Rolling updates | 33.4 / 279.4 | 183 / 909 | 2.6 / 15.0 |
+| StatefulSets with claims | 24.5 / 275.7 | 132 / 731 | 2.4 / 15.1 |
+| Pods with ConfigMaps and Secrets | 37.9 / 235.4 | 175 / 765 | 3.3 / 13.0 |
+| A drain with disruption budgets | 24.0 / 203.9 | 171 / 808 | 3.7 / 13.1 |
+| Network policies | 18.3 / 118.6 | 146 / 687 | 1.4 / 6.6 |
+| Deleting a namespace | 9.9 / 189.0 | 167 / 792 | 0.8 / 20.4 |
+
+The geometric mean of the CPU ratios is 0.13.
+
+`Bench/costbench/run --sizes 100 1000` compares Keelson's cost per item at two sizes. At 1,000 items, CPU time per item is
+0.73 to 1.14 times that at 100. Memory per item falls, except for namespaces, where it rises from 31 to 42 KiB.
+
+### Kubernetes' published maximum
+
+`Bench/costbench/maximum.py` starts 150,000 small pods and 10,000 Services on 5,000 hollow nodes, with a store quota of
+8 GiB. It then reads, updates and deletes 20 pods per second. These results are from one run on the same two Xeon cores,
+which also run the nodes and the client.
+
+| Measurement | Result |
+|---|---|
+| Time until all pods are ready | 19 minutes |
+| Peak PSS of the store and the control plane | 6.7 GiB |
+| Request latency, p50 | 15 to 19 ms |
+| Request latency, p99 | 112 to 120 ms |
 
 ## Scheduler and large clusters
 
