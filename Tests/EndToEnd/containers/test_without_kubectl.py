@@ -44,7 +44,9 @@ class Commands(lab.Case):
         for flags in ([], ["--tail=2"], ["main", "--limit-bytes=5", "--since-time=2020-01-01T00:00:00+01:00"],
                       ["-c", "second", "--timestamps"], ["--all-containers", "--prefix", "--since=1h"]):
             expected = subprocess.run(self.kubectl_command("logs", "talker", *flags), capture_output=True, check=True)
-            self.assertEqual(self.keelson("logs", "talker", *flags).stdout, expected.stdout, flags)
+            # kubectl prints the containers in a random order.
+            lines = sorted(expected.stdout.splitlines(keepends=True), key=lambda line: line.startswith(b"[pod/talker/second]"))
+            self.assertEqual(self.keelson("logs", "talker", *flags).stdout, b"".join(lines), flags)
         self.assertIn(b"its containers are: main, second", self.keelson("logs", "talker", "-c", "third", code=1).stderr)
         self.assertIn(b'"absent" not found', self.keelson("logs", "absent", code=1).stderr)
 
