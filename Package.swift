@@ -164,7 +164,7 @@ let table = [
   Row(
     "NodeAgentCore", "DataPlane", .pure,
     [
-      "Base", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel",
+      "Base", "JSON", "Protobuf", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel",
       "PodHistory", "ImageStoreCore", "NodeNetworkCore",
     ]),
   Row(

@@ -1,7 +1,7 @@
 public import JSON
 
-/// Tells a node what to do about one local volume. It is the value of
-/// `/nodes/<node>/desired/volumes/<name>`. A volume without an order is left as it is.
+/// What a node must do with one volume. It is the value of `/nodes/<node>/desired/volumes/<name>`.
+/// A local volume without an order is left as it is, and a CSI volume without one is released.
 public enum VolumeOrder: Hashable, Sendable {
   /// Make the volume. No PersistentVolume stands for it yet, so it holds nobody's data.
   case make(bytes: Int64)
@@ -13,6 +13,24 @@ public enum VolumeOrder: Hashable, Sendable {
   /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
   /// store was restored from a backup that was taken during provisioning.
   case deleteIfEmpty
+  /// Pods may mount the CSI volume. The order has the name of the VolumeAttachment.
+  case use(Use)
+  /// No further pod may mount the CSI volume. Unstage it once no pod has it mounted.
+  case release
+
+  /// The parameters for mounting a CSI volume that do not come with the pod.
+  public struct Use: Hashable, Sendable {
+    public var accessMode: String
+    /// The driver's response to the attach request.
+    public var publishContext: [String: String]
+    /// The size to which the node must expand the file system; nil if no resize is pending.
+    public var expandedBytes: Int64?
+
+    public init(accessMode: String, publishContext: [String: String], expandedBytes: Int64? = nil) {
+      (self.accessMode, self.publishContext) = (accessMode, publishContext)
+      self.expandedBytes = expandedBytes
+    }
+  }
 
   /// Returns nil for a value that orders nothing.
   public init?(_ json: JSONObject) {
@@ -21,7 +39,21 @@ public enum VolumeOrder: Hashable, Sendable {
     case "make" where bytes > 0: self = .make(bytes: bytes)
     case "keep" where bytes > 0: self = .keep(bytes: bytes)
     case "delete": self = json["ifEmpty"] == true ? .deleteIfEmpty : .delete
+    case "use":
+      self = .use(
+        Use(
+          accessMode: json["accessMode"]?.string ?? "",
+          publishContext: json["publishContext"]?.object?.strings ?? [:],
+          expandedBytes: bytes > 0 ? bytes : nil))
+    case "release": self = .release
     default: return nil
+    }
+  }
+
+  public var isForCSI: Bool {
+    switch self {
+    case .use, .release: true
+    case .make, .keep, .delete, .deleteIfEmpty: false
     }
   }
 
@@ -31,11 +63,17 @@ public enum VolumeOrder: Hashable, Sendable {
       case .make(let bytes): ("make", bytes)
       case .keep(let bytes): ("keep", bytes)
       case .delete, .deleteIfEmpty: ("delete", nil)
+      case .use(let use): ("use", use.expandedBytes)
+      case .release: ("release", nil)
       }
     var json = JSONObject()
     json["action"] = .string(action)
     json["bytes"] = bytes.map { .number(JSONNumber($0)) }
     if self == .deleteIfEmpty { json["ifEmpty"] = true }
+    if case .use(let use) = self {
+      json["accessMode"] = .string(use.accessMode)
+      json["publishContext"] = StringMap(use.publishContext).value
+    }
     return json
   }
 }

@@ -6,8 +6,9 @@ public enum VolumeOutcome: Hashable, Sendable {
   /// The volume is as ordered, and its files are at `path`. If it is a plain folder, whose size
   /// nothing limits, `unlimitedBecause` says why.
   case ready(path: String, unlimitedBecause: String? = nil)
-  /// The volume can grow only while no pod uses it.
+  /// The order can be completed only after a pod has mounted or unmounted the volume.
   case awaitsRestart
+  /// The local volume is deleted, or the CSI volume is released.
   case deleted
   /// The node will try again.
   case failed(String)

@@ -5,7 +5,8 @@ public import JSON
 /// Kubernetes answers with one spelling, whatever a user wrote.
 extension TypeSchema {
   /// The object as a typed decoder of Go holds it and writes it again: without nulls, bytes in
-  /// base 64 without line breaks, times in UTC and, but for MicroTime, in whole seconds.
+  /// base 64 without line breaks, times in UTC and, but for MicroTime, in whole seconds, and
+  /// quantities as canonical strings.
   public func decoded(
     _ object: JSONObject, dropsNullEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
@@ -15,13 +16,13 @@ extension TypeSchema {
 
   /// Does the same as `decoded`, but leaves nulls as they are.
   public func withOneSpelling(_ object: JSONObject, schema: Schema = .kubernetes) -> JSONObject {
-    guard JSONValue.object(object).mayHaveAnotherSpelling else { return object }
+    guard object.mayHaveAnotherSpelling(under: "") else { return object }
     return LeafRule(schema: schema, spelled: Self.spelled).applied(to: object, self) ?? object
   }
 
   private static func spelled(_ leaf: SchemaLeaf, _ text: String) -> String? {
     switch leaf {
-    case .quantity: nil
+    case .quantity: Quantity(text)?.description
     case .bytes:
       Base64.decode(String(decoding: text.utf8.filter { $0 != 0x0A && $0 != 0x0D }, as: UTF8.self))
         .map(Base64.encode)
@@ -84,6 +85,9 @@ private struct LeafRule {
       case (.time, .string(let text)): return leaf(.time, text)
       case (.microTime, .string(let text)): return leaf(.microTime, text)
       case (.quantity, .string(let text)): return leaf(.quantity, text)
+      case (.quantity, .number):
+        return Quantity(json: value).flatMap { spelled(.quantity, $0.description) }.map(
+          JSONValue.string)
       default: return nil
       }
     case (.list(let type), .array(let elements)):
@@ -112,18 +116,47 @@ private struct LeafRule {
   }
 }
 
+extension JSONObject {
+  /// Whether a member may need another spelling. Most objects have none, and are then not traversed
+  /// with their types. `name` is that of the field that has this object.
+  fileprivate func mayHaveAnotherSpelling(under name: String) -> Bool {
+    members.contains { $0.value.mayHaveAnotherSpelling(named: $0.name, under: name) }
+  }
+}
+
 extension JSONValue {
-  /// Holds a text with line breaks, or one that begins as a time and is longer than one in UTC and
-  /// whole seconds. Most objects have neither, and are not gone over along their types.
-  fileprivate var mayHaveAnotherSpelling: Bool {
+  /// The names of the fields that are a quantity or a map of quantities.
+  private static let quantityFields: [String] = {
+    let fields = Schema.kubernetes.types.flatMap(\.fields).filter { field in
+      switch field.type {
+      case .object(let name), .map(.object(let name)):
+        Schema.kubernetes.type(name)?.form == .quantity
+      default: false
+      }
+    }
+    return Set(fields.map(\.name)).sorted()
+  }()
+
+  fileprivate func mayHaveAnotherSpelling(named name: String, under parent: String) -> Bool {
+    func mayBeQuantity() -> Bool {
+      Self.quantityFields.contains { $0.hasBytes(of: name) || $0.hasBytes(of: parent) }
+    }
     switch self {
-    case .null, .bool, .number: return false
+    case .null, .bool: return false
+    case .number: return mayBeQuantity()
     case .string(let text):
       let bytes = text.utf8
+      // A time that is longer than one in UTC and whole seconds.
       if bytes.count > 20, bytes.dropFirst(10).first == UInt8(ascii: "T") { return true }
+      if bytes.first ?? .max <= UInt8(ascii: "9"), mayBeQuantity(),
+        Quantity(text).map({ !$0.description.hasBytes(of: text) }) == true
+      {
+        return true
+      }
       return bytes.contains { $0 == 0x0A || $0 == 0x0D }
-    case .array(let elements): return elements.contains(where: \.mayHaveAnotherSpelling)
-    case .object(let object): return object.members.contains { $0.value.mayHaveAnotherSpelling }
+    case .array(let elements):
+      return elements.contains { $0.mayHaveAnotherSpelling(named: "", under: "") }
+    case .object(let object): return object.mayHaveAnotherSpelling(under: name)
     }
   }
 }

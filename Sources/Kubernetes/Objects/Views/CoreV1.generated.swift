@@ -27,6 +27,21 @@ public enum CoreV1 {
     public var name: String { get { json[string: "name", omitsEmpty: false] } set { json[string: "name", omitsEmpty: false] = newValue } }
   }
 
+  public struct CSIPersistentVolumeSource: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var controllerExpandSecretRef: CoreV1.SecretReference? { get { json[optionalObject: "controllerExpandSecretRef"].map { .init($0) } } set { json[optionalObject: "controllerExpandSecretRef"] = newValue?.json } }
+    public var controllerPublishSecretRef: CoreV1.SecretReference? { get { json[optionalObject: "controllerPublishSecretRef"].map { .init($0) } } set { json[optionalObject: "controllerPublishSecretRef"] = newValue?.json } }
+    public var driver: String { get { json[string: "driver", omitsEmpty: false] } set { json[string: "driver", omitsEmpty: false] = newValue } }
+    public var fsType: String { get { json[string: "fsType"] } set { json[string: "fsType"] = newValue } }
+    public var nodeExpandSecretRef: CoreV1.SecretReference? { get { json[optionalObject: "nodeExpandSecretRef"].map { .init($0) } } set { json[optionalObject: "nodeExpandSecretRef"] = newValue?.json } }
+    public var nodePublishSecretRef: CoreV1.SecretReference? { get { json[optionalObject: "nodePublishSecretRef"].map { .init($0) } } set { json[optionalObject: "nodePublishSecretRef"] = newValue?.json } }
+    public var nodeStageSecretRef: CoreV1.SecretReference? { get { json[optionalObject: "nodeStageSecretRef"].map { .init($0) } } set { json[optionalObject: "nodeStageSecretRef"] = newValue?.json } }
+    public var readOnly: Bool { get { json[bool: "readOnly"] } set { json[bool: "readOnly"] = newValue } }
+    public var volumeAttributes: StringMap { get { json[map: "volumeAttributes"] } set { json[map: "volumeAttributes"] = newValue } }
+    public var volumeHandle: String { get { json[string: "volumeHandle", omitsEmpty: false] } set { json[string: "volumeHandle", omitsEmpty: false] = newValue } }
+  }
+
   public struct Capabilities: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -752,7 +767,7 @@ public enum CoreV1 {
     public var cephfs: JSONObject? { get { json[optionalObject: "cephfs"] } set { json[optionalObject: "cephfs"] = newValue } }
     public var cinder: JSONObject? { get { json[optionalObject: "cinder"] } set { json[optionalObject: "cinder"] = newValue } }
     public var claimRef: CoreV1.ObjectReference? { get { json[optionalObject: "claimRef"].map { .init($0) } } set { json[optionalObject: "claimRef"] = newValue?.json } }
-    public var csi: JSONObject? { get { json[optionalObject: "csi"] } set { json[optionalObject: "csi"] = newValue } }
+    public var csi: CoreV1.CSIPersistentVolumeSource? { get { json[optionalObject: "csi"].map { .init($0) } } set { json[optionalObject: "csi"] = newValue?.json } }
     public var fc: JSONObject? { get { json[optionalObject: "fc"] } set { json[optionalObject: "fc"] = newValue } }
     public var flexVolume: JSONObject? { get { json[optionalObject: "flexVolume"] } set { json[optionalObject: "flexVolume"] = newValue } }
     public var flocker: JSONObject? { get { json[optionalObject: "flocker"] } set { json[optionalObject: "flocker"] = newValue } }
@@ -1090,6 +1105,13 @@ public enum CoreV1 {
     public var items: [CoreV1.KeyToPath] { get { json[views: "items"] } set { json[views: "items"] = newValue } }
     public var name: String { get { json[string: "name"] } set { json[string: "name"] = newValue } }
     public var optional: Bool? { get { json[optionalBool: "optional"] } set { json[optionalBool: "optional"] = newValue } }
+  }
+
+  public struct SecretReference: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var name: String { get { json[string: "name"] } set { json[string: "name"] = newValue } }
+    public var namespace: String { get { json[string: "namespace"] } set { json[string: "namespace"] = newValue } }
   }
 
   public struct SecretVolumeSource: ObjectView {

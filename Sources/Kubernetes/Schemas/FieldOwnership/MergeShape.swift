@@ -147,12 +147,12 @@ struct MergeShapes: Sendable {
   private static func key(
     _ name: String, _ element: ValueType, _ schema: Schema
   ) -> MergeShape.Key {
-    var value: JSONValue?
-    if case .object(let type) = element {
-      value = schema.type(type)?.field(name)?.defaultValue
+    guard case .object(let type) = element, let field = schema.type(type)?.field(name) else {
+      return MergeShape.Key(name: name, defaultValue: nil)
     }
-    // An empty text only marks a field that must be there.
-    return MergeShape.Key(name: name, defaultValue: value == "" ? nil : value)
+    // For a required field, the default "" only says that Go's type is no pointer.
+    let hasNone = field.isRequired && field.defaultValue == ""
+    return MergeShape.Key(name: name, defaultValue: hasNone ? nil : field.defaultValue)
   }
 
   private static func shape(
