@@ -37,7 +37,10 @@ final class RequestDesk {
     /// The core or the upstream has been told to hold back.
     var isCongested = false
     /// How far its client was at the last look.
-    var taken: StreamProgress?
+    var taken: Progress?
+    /// The client's request for a watch over a WebSocket, and then that connection.
+    var handshake: WebSocketHandshake?
+    var socket: WatchSocket?
     /// Another server answers the request, and the core has these fields added to that answer.
     var addedFields: HeaderFields?
 
@@ -45,6 +48,11 @@ final class RequestDesk {
       RequestMetrics.Facts(
         method: method, info: info, status: status, arrived: arrived, isStreaming: isStreaming)
     }
+  }
+
+  private enum Progress: Equatable {
+    case stream(StreamProgress?)
+    case socket(unsentCount: Int)
   }
 
   /// `deliver` gets what becomes of requests and their clients, in order.
@@ -98,6 +106,8 @@ final class RequestDesk {
   /// From now on the core is told how far the request's answer is.
   func handOver(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
+    // The other server does the handshake.
+    requests[id]?.handshake = nil
   }
 
   /// Tells the core that a relayed answer begins, and completes that answer's fields.
@@ -121,7 +131,24 @@ final class RequestDesk {
     requests[id]?.status = status
     requests[id]?.isStreaming = true
     if let facts = requests[id]?.facts { metrics.streaming(facts) }
-    server?.sendHead(status, begin(id, status, fields), on: stream)
+    let fields = begin(id, status, fields)
+    guard status == .ok, let handshake = requests[id]?.handshake else {
+      server?.sendHead(status, fields, on: stream)
+      return
+    }
+    let socket = WatchSocket(
+      fields, onWritable: { [weak self] in self?.requestWritable(on: stream) },
+      onClosed: { [weak self] in self?.requestClosed(on: stream) })
+    requests[id]?.socket = socket
+    let answer = handshake.answer(subprotocol: handshake.subprotocols.first) {
+      Digest.hash($0, .sha1)
+    }
+    if server?.switchProtocols(answer, on: stream, to: socket) != true { requestClosed(on: stream) }
+  }
+
+  private func progress(of request: Request) -> Progress {
+    request.socket.map { .socket(unsentCount: $0.unsentCount) }
+      ?? .stream(server?.progress(of: request.stream))
   }
 
   func body(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
@@ -130,10 +157,16 @@ final class RequestDesk {
       _ = end(id)
       metrics.answered(request.facts)
     }
-    server?.sendBody(bytes, isLast: isLast, on: request.stream)
-    guard !isLast, !request.isCongested, server?.isCongested(request.stream) == true else { return }
+    if let socket = request.socket {
+      socket.send(bytes, isLast: isLast)
+    } else {
+      server?.sendBody(bytes, isLast: isLast, on: request.stream)
+    }
+    guard !isLast, !request.isCongested,
+      request.socket?.isCongested ?? server?.isCongested(request.stream) == true
+    else { return }
     requests[id]?.isCongested = true
-    requests[id]?.taken = server?.progress(of: request.stream)
+    requests[id]?.taken = progress(of: request)
     deliver(.congested(id))
     scheduleLook()
   }
@@ -172,7 +205,7 @@ final class RequestDesk {
     for id in requests.filter({ $0.value.isCongested }).keys.sorted() {
       guard let request = requests[id], request.isCongested else { continue }
       scheduleLook()
-      let taken = server?.progress(of: request.stream)
+      let taken = progress(of: request)
       guard taken != request.taken else { continue }
       requests[id]?.taken = taken
       deliver(.congested(id))
@@ -183,6 +216,7 @@ final class RequestDesk {
   func abort(_ id: RequestID) {
     guard let request = end(id) else { return }
     metrics.answered(request.facts)
+    if let socket = request.socket { return socket.abort() }
     server?.reset(request.stream, .internalError)
   }
 
@@ -209,6 +243,7 @@ extension RequestDesk: HTTPServerDelegate {
     requests[id] = Request(
       stream: stream, method: asked.method, info: asked.info, arrived: Machine.now(),
       wantsGzip: !request.peer.address.host.isLoopback && request.fields.acceptsGzip)
+    if asked.info?.verb == .watch { requests[id]?.handshake = WebSocketHandshake(asked.fields) }
     metrics.arrived(asked.method)
     deliver(.request(id, asked))
   }
@@ -216,7 +251,7 @@ extension RequestDesk: HTTPServerDelegate {
   private static func apiRequest(_ request: HTTPRequest) -> APIRequest {
     var asked = APIRequest(
       method: request.method == get ? "GET" : request.method.text, target: request.target.text,
-      fields: request.fields, body: request.body)
+      fields: request.fields.withoutTokenSubprotocol, body: request.body)
     asked.certificate = request.peer.identity.map {
       ClientCertificate(
         commonName: $0.commonName, organizations: $0.organizations, fingerprint: $0.fingerprint,

@@ -57,6 +57,7 @@ enum RequestHandling {
       return try DelegatedAdmission.verdict(&exchange, serving, &context)
     }
     if !exchange.isAuthorized {
+      try checkTimeout(exchange.info)
       if let verdict = DashboardRequest.verdict(exchange, serving) { return verdict }
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
     }
@@ -109,6 +110,16 @@ enum RequestHandling {
         : try Writing.verdict(&exchange, serving, &context)
     case .post, .put, .head, .options: throw .noSuchPath
     }
+  }
+
+  /// Rejects an invalid `timeout` parameter. Long-running requests ignore it.
+  private static func checkTimeout(_ info: RequestInfo) throws(APIStatus) {
+    guard let text = info.target["timeout"], !text.isEmpty, Duration(goText: text) == nil,
+      !info.isLongRunning
+    else { return }
+    throw .badRequest(
+      "invalid timeout specified in the request URL - time: invalid duration \(GoText.quoted(text))"
+    )
   }
 
   /// The shell has them.

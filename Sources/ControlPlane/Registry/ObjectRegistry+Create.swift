@@ -25,6 +25,11 @@ extension ObjectRegistry {
       if isReplicable { context.lastPod = PreparedPod(sent: json, prepared: object) }
     }
     let key = Self.key(of: kind, object)
+    if json["metadata"]?["resourceVersion"]?.string?.isEmpty == false {
+      // In Kubernetes the storage layer rejects this, after admission.
+      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      throw .failed("resourceVersion should not be set on objects to be created")
+    }
     if let other = view[key] {
       if admission.admitsIdleWrites {
         try judge(object, attempt, in: view, admission, notes: &transaction.notes)
@@ -86,9 +91,6 @@ extension ObjectRegistry {
     var object = json
     try setType(of: kind, in: &object)
     try TypeCheck.check(object, of: kind)
-    if object["metadata"]?["resourceVersion"]?.string?.isEmpty == false {
-      throw .failed("resourceVersion should not be set on objects to be created")
-    }
     object.edit("metadata") { meta in
       if (meta["name"]?.string ?? "").isEmpty,
         let base = meta["generateName"]?.string, !base.isEmpty

@@ -96,18 +96,18 @@ extension ObjectRegistry {
     let json: JSONObject
   }
 
-  /// By the containers' names; a container that has none of the name stays as it is.
+  /// Takes the containers by position, with their names. Validation then rejects a list whose
+  /// containers were added, removed or reordered.
   private static func takeResources(
     of wanted: [JSONValue], into spec: inout JSONObject, _ list: String
   ) {
-    guard let containers = spec[list]?.array else { return }
-    let byName = Dictionary(grouping: wanted) { $0["name"] }
+    let containers = spec[list]?.array ?? []
+    guard containers.count == wanted.count else { return spec[list] = .array(wanted) }
+    guard !containers.isEmpty else { return }
     spec[list] = .array(
-      containers.map { container in
-        guard var object = container.object,
-          let other = byName[object["name"]]?.first
-        else { return container }
-        object["resources"] = other["resources"]
+      zip(containers, wanted).map { container, other in
+        var object = container.object ?? JSONObject()
+        for field in ["name", "resources", "resizePolicy"] { object[field] = other[field] }
         return .object(object)
       })
   }

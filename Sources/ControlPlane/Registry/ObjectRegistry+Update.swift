@@ -26,8 +26,13 @@ extension ObjectRegistry {
     rules.defaults(&before)
     before = before.inWrittenForm(of: key.kind)
     // An older release kept texts as they were written: their one spelling is no change either.
-    if let type = Schema.kubernetes.type(of: key.kind) { before = type.withOneSpelling(before) }
     var wanted = Self.withDefaults(json, replacing: current, key.kind, rules)
+    if let type = Schema.kubernetes.type(of: key.kind),
+      case let spelled = type.withOneSpelling(before),
+      spelled != before
+    {
+      (before, wanted) = (spelled, type.withOneSpelling(wanted))
+    }
     Self.keepAccount(context, from: before, to: &wanted, of: key.kind)
     if key.kind == .pod { Admission.changedPod(&wanted) }
     var object = Self.prepared(wanted, replacing: before, of: old, rules)
@@ -48,6 +53,7 @@ extension ObjectRegistry {
       try judge(object, attempt, in: view, admission, notes: &transaction.notes)
       return Self.migrate(old, in: view, into: &transaction)
     }
+    before = before.withEqualQuantities(of: object, kind: key.kind)
     var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
     errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
@@ -91,8 +97,9 @@ extension ObjectRegistry {
     guard rules.countsGenerations else { return object }
     // Of kinds without a spec all but the metadata counts.
     let apart = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
+    let (new, former) = (object.without("metadata", apart), before.without("metadata", apart))
     let changed =
-      object.without("metadata", apart) != before.without("metadata", apart)
+      new != former && new != former.withEqualQuantities(of: new, kind: objectKey(of: old).kind)
       || objectKey(of: old).kind == .deployment
         && userAnnotations(of: object) != userAnnotations(of: before)
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue

@@ -59,7 +59,7 @@ enum DocumentAdmission {
       kind = resource.kind
     } else {
       guard let served = resource.subresources.first(where: { $0.name == asked.subresource }),
-        documentSubresources.contains(served.name), ServedSubresources.isServed(served)
+        documentSubresources.contains(served.name)
       else { return nil }
       // The table spells it as `v1/Binding` or `policy/v1/Eviction`.
       let words = served.kind.split(byte: "/").map(String.init)

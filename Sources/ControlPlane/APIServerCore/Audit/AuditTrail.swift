@@ -14,7 +14,6 @@ struct AuditTrail: Sendable {
   /// A longer answer is left out of its event, which is marked as truncated.
   static let responseBytesMax = 8 << 20
   private static let givenIDBytesMax = 64
-  private static let lasting: Set = ["attach", "exec", "log", "portforward", "proxy"]
   private static let decision = "authorization.k8s.io/decision"
   private static let reason = "authorization.k8s.io/reason"
   private static let truncated = "audit.k8s.io/truncated"
@@ -148,7 +147,7 @@ struct AuditTrail: Sendable {
 
   private static func lasts(_ event: AuditEvent) -> Bool {
     guard let info = event.request.info else { return false }
-    return info.verb == .watch || lasting.contains(info.resource?.subresource ?? "")
+    return info.isLongRunning
   }
 
   private static func showsAnswer(_ event: AuditEvent) -> Bool {

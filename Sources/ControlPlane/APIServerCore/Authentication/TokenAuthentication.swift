@@ -45,7 +45,7 @@ enum TokenAuthentication {
     _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
   ) -> Outcome {
     let question = ShellRequest.verify(token: token)
-    guard let claims = serving.tokens[token] else {
+    guard let known = serving.tokens[token] else {
       switch exchange.answer(to: question) {
       case nil: return .verdict(.ask(question))
       // Where there are no keys to check with, nobody is believed.
@@ -54,6 +54,37 @@ enum TokenAuthentication {
         preconditionFailure("who asks about a token is told of it")
       }
     }
+    switch known {
+    case .expiring(let claims): return outcome(of: claims, audiences, exchange, serving)
+    case .secret(let claims):
+      // Such a token names no audience, and is for the API servers alone.
+      let common = audiences.filter(serving.settings.audiences.contains(exactly:))
+      guard !common.isEmpty else { return .refused() }
+      guard isStored(token, claims, in: serving.view) else {
+        return exchange.isFresh ? .refused() : .verdict(.refresh)
+      }
+      let user = UserInfo(
+        serviceAccount: claims.account, in: claims.namespace, uid: claims.accountUID)
+      return .user(user, audiences: common)
+    }
+  }
+
+  /// Whether the Secret still contains the token, and its account still exists.
+  private static func isStored(_ token: String, _ claims: SecretTokenClaims, in view: ClusterView)
+    -> Bool
+  {
+    guard let secret = view[ObjectKey(.secret, namespace: claims.namespace, name: claims.secret)],
+      let account = view[
+        ObjectKey(.serviceAccount, namespace: claims.namespace, name: claims.account)]
+    else { return false }
+    return !secret.meta.isBeingDeleted && !account.meta.isBeingDeleted
+      && account.meta.uid == claims.accountUID
+      && CoreV1.Secret(secret).data["token"].flatMap(Base64.decode) == Bytes(token)
+  }
+
+  private static func outcome(
+    of claims: ServiceAccountClaims, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
+  ) -> Outcome {
     let now = serving.now.milliseconds / 1000
     let common = audiences.filter(claims.audiences.contains(exactly:))
     guard claims.issuer.hasBytes(of: serving.settings.issuer) else { return .refused() }

@@ -1,4 +1,5 @@
 import Base
+import Objects
 
 /// Tokens whose signature was found good lately, so that a token costs one check and not one for
 /// each request. Bounded in number and in time: a key that is trusted no more is forgotten with it.
@@ -6,8 +7,13 @@ struct TokenCache: Sendable {
   static let countMax = 4096
   static let lifetime = Duration.seconds(300)
 
+  enum Claims: Sendable {
+    case expiring(ServiceAccountClaims)
+    case secret(SecretTokenClaims)
+  }
+
   private struct Known: Sendable {
-    let claims: ServiceAccountClaims
+    let claims: Claims
     let until: Instant
   }
 
@@ -17,11 +23,14 @@ struct TokenCache: Sendable {
 
   var count: Int { known.count }
 
-  subscript(token: String) -> ServiceAccountClaims? { known[ExactString(token)]?.claims }
+  subscript(token: String) -> Claims? { known[ExactString(token)]?.claims }
 
   /// A token whose signature is good. Claims that are not a service account's are kept out.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
-    guard let claims = ServiceAccountClaims(bytes), known[ExactString(token)] == nil else { return }
+    let claims =
+      ServiceAccountClaims(bytes).map(Claims.expiring)
+      ?? SecretTokenClaims(bytes).map(Claims.secret)
+    guard let claims, known[ExactString(token)] == nil else { return }
     if known.count == Self.countMax { removeFirst() }
     let until = now + Self.lifetime
     known[ExactString(token)] = Known(claims: claims, until: until)

@@ -206,7 +206,7 @@ struct NodeRestriction {
     let volumes = pod?.json["spec"]?["volumes"]?.array ?? []
     let sources = volumes.flatMap { $0["projected"]?["sources"]?.array ?? [] }
     let tokens = sources.compactMap { $0["serviceAccountToken"] }
-    let named = tokens.map { $0["audience"]?.string ?? "" }
+    let named = (tokens + csiTokenRequests(of: pod)).map { $0["audience"]?.string ?? "" }
     let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ExactString($0) })
     for audience in claims.audiences
     where !used.contains(ExactString(audience)) && !isGranted(audience) {
@@ -214,6 +214,21 @@ struct NodeRestriction {
         .serviceAccount, claims.account.name,
         "no volume of the pod requests a service account token "
           + "with the audience \(GoText.quoted(audience))")
+    }
+  }
+
+  /// Returns the `tokenRequests` of the CSI drivers of a pod's volumes.
+  private func csiTokenRequests(of pod: StoredObject?) -> [JSONValue] {
+    guard let pod else { return [] }
+    let inline = CoreV1.Pod(pod).spec.volumes.compactMap { $0.csi?["driver"]?.string }
+    let persistent = pod.claimKeys.compactMap { key in
+      let name = view[key].map { CoreV1.PersistentVolumeClaim($0).spec.volumeName }
+      return view[ObjectKey(.persistentVolume, name: name ?? "")].flatMap {
+        CoreV1.PersistentVolume($0).spec.csi?.driver
+      }
+    }
+    return (inline + persistent).compactMap { view[ObjectKey(.csiDriver, name: $0)] }.flatMap {
+      StorageV1.CSIDriver($0).spec.tokenRequests.map(\.value)
     }
   }
 }

@@ -205,7 +205,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
     object["verbs"] = texts(resource.verbs)
     if !resource.shortNames.isEmpty { object["shortNames"] = texts(resource.shortNames) }
     if !resource.categories.isEmpty { object["categories"] = texts(resource.categories) }
-    let subresources = resource.subresources.filter(ServedSubresources.isServed)
+    let subresources = resource.subresources
     if !subresources.isEmpty {
       object["subresources"] = .array(
         subresources.map { subresource in
@@ -293,7 +293,7 @@ private enum Plain {
     if !resource.storageVersionHash.isEmpty {
       entry["storageVersionHash"] = .string(resource.storageVersionHash)
     }
-    let parts = resource.subresources.filter(ServedSubresources.isServed).map {
+    let parts = resource.subresources.map {
       subresource -> JSONValue in
       var entry = JSONObject()
       let own = KindText.parts(subresource.kind)

@@ -7,19 +7,27 @@ import ReconcilerKit
 /// `/livez`, `/readyz` and the older `/healthz`, and each check by itself: `/readyz/etcd`.
 ///
 /// The sums are of `ping` (the process answers) and `informer-sync` (the view holds every object).
-/// The store is a check by itself, but no part of them: while it cannot write, reads that name any
-/// revision are served still, and a restart of the API server would mend nothing. What
+/// Only `/healthz` includes the store: while that cannot write, reads that name any revision are
+/// still served, and a restart of the API server would fix nothing. What
 /// kube-apiserver makes in its hooks at the start, other components make here: such a check looks
 /// whether it is there.
 enum Health {
   /// Nil for a path that is none of theirs.
   static func verdict(_ exchange: inout Exchange, _ serving: Serving) -> Verdict? {
     let parts = exchange.info.target.parts
-    guard let sum = parts.first, let checks = checks(of: sum, isSynced: serving.isReady) else {
+    guard let sum = parts.first, var checks = checks(of: sum, isSynced: serving.isReady) else {
       return nil
     }
     let name = parts.dropFirst().joined(separator: "/")
-    if name.isEmpty { return .respond(summary(of: checks, under: sum, exchange)) }
+    if name.isEmpty {
+      if sum == "healthz" {
+        let isExcluded = exchange.info.target.values(of: "exclude").contains("etcd")
+        let verdict = isExcluded ? .respond(answer("etcd", nil)) : store("etcd", &exchange)
+        guard case .respond(let response) = verdict else { return verdict }
+        checks.append(Check(name: "etcd", isGood: response.status == .ok))
+      }
+      return .respond(summary(of: checks, under: sum, exchange))
+    }
     if let check = checks.first(where: { $0.name == name }) {
       return .respond(answer(name, check.isGood ? nil : "not finished"))
     }

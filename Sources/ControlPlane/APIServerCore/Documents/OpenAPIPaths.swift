@@ -33,7 +33,7 @@ struct OpenAPIPaths: Sendable {
         .filter { resource.verbs.contains($0.1) }
       let named = space + [Self.pathParameter("name")]
       if !own.isEmpty { paths["\(base)/{name}"] = .object(item(own, resource, parameters: named)) }
-      for subresource in resource.subresources where ServedSubresources.isServed(subresource) {
+      for subresource in resource.subresources {
         let verbs = [("get", "get"), ("post", "create"), ("put", "update"), ("patch", "patch")]
           .filter { subresource.verbs.contains($0.1) }
         paths["\(base)/{name}/\(subresource.name)"] = .object(
@@ -47,7 +47,7 @@ struct OpenAPIPaths: Sendable {
   var types: [String] {
     var kinds = version.resources.map { "\($0.kind.apiVersion)/\($0.kind.name)" }
     for resource in version.resources {
-      kinds += resource.subresources.filter(ServedSubresources.isServed)
+      kinds += resource.subresources
         .filter { Self.connectionParameters($0) == nil }.map(\.kind)
     }
     let own = kinds.compactMap { Self.type($0)?.name }

@@ -82,12 +82,9 @@ struct ObjectText {
   }
 
   /// The object's metadata as a kind of its own (meta/v1 PartialObjectMetadata).
-  /// `apiVersion`: nil for an item of a list.
-  func writePartial(into buffer: inout ByteBuffer, apiVersion: String?, revision: Int64) {
+  func writePartial(into buffer: inout ByteBuffer, apiVersion: String, revision: Int64) {
     buffer.write(UInt8(ascii: "{"))
-    if let apiVersion {
-      buffer.write("\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"\(apiVersion)\",")
-    }
+    buffer.write("\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"\(apiVersion)\",")
     writeMetadata(into: &buffer, revision: revision)
     buffer.write(UInt8(ascii: "}"))
   }

@@ -95,27 +95,20 @@ extension Representation {
       if kindToTell == nil { json = json.without("kind", "apiVersion") }
       JSONValue.object(json).write(into: &buffer)
     case .partial(let version):
-      let apiVersion =
-        switch place {
-        case .alone: "meta.k8s.io/\(version)"
-        case .item: String?.none
-        }
-      writePartial(state, text, apiVersion, into: &buffer)
+      writePartial(state, text, "meta.k8s.io/\(version)", into: &buffer)
     }
   }
 
   fileprivate func writePartial(
-    _ state: ObjectState, _ text: ObjectText?, _ apiVersion: String?, into buffer: inout ByteBuffer
+    _ state: ObjectState, _ text: ObjectText?, _ apiVersion: String, into buffer: inout ByteBuffer
   ) {
     let text = text ?? ObjectText(state.value)
     if let text {
       return text.writePartial(into: &buffer, apiVersion: apiVersion, revision: state.revision)
     }
     var json = JSONObject()
-    if let apiVersion {
-      json["kind"] = "PartialObjectMetadata"
-      json["apiVersion"] = .string(apiVersion)
-    }
+    json["kind"] = "PartialObjectMetadata"
+    json["apiVersion"] = .string(apiVersion)
     json["metadata"] = state.json(as: state.key.kind)["metadata"]
     JSONValue.object(json).write(into: &buffer)
   }

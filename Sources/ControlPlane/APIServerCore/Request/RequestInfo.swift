@@ -133,3 +133,11 @@ public final class RequestInfo: Sendable {
     }
   }
 }
+
+extension RequestInfo {
+  /// Whether the response is a stream without a time limit.
+  var isLongRunning: Bool {
+    verb == .watch
+      || ["attach", "exec", "log", "portforward", "proxy"].contains(resource?.subresource)
+  }
+}

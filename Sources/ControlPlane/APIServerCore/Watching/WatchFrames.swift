@@ -92,9 +92,23 @@ struct WatchStyle: Hashable, Sendable {
     case .table(let version):
       object["kind"] = "Table"
       object["apiVersion"] = .string("meta.k8s.io/\(version)")
-      object["metadata"] = .object(metadata)
-      object["columnDefinitions"] = columns ? TableDocument(representation, kind).columns : .null
-      object["rows"] = .array([])
+      object["metadata"] = ["resourceVersion": .string(String(revision))]
+      let definitions = TableDocument(representation, kind).columns
+      object["columnDefinitions"] = columns ? definitions : .null
+      // Clients look for the annotation in the object of the only row.
+      let cells = (definitions.array ?? []).map {
+        $0["type"] == "integer" ? JSONValue.number(Int64(0)) : ""
+      }
+      var row: JSONObject = JSONObject([.init(name: "cells", value: .array(cells))])
+      let isWhole = representation.rowObject == .whole
+      if representation.rowObject != .none {
+        row["object"] = [
+          "kind": isWhole ? .string(kind.name) : "PartialObjectMetadata",
+          "apiVersion": .string(isWhole ? kind.apiVersion : "meta.k8s.io/\(version)"),
+          "metadata": .object(metadata),
+        ]
+      }
+      object["rows"] = [.object(row)]
     }
     return frame("BOOKMARK", .object(object))
   }

@@ -72,10 +72,14 @@ extension WriteRequest {
       try fitted.checkKind(is: kind)
       return (fitted.object, fitted.complaints)
     }
-    guard let object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
+    guard var object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
       throw unfit(
         patch.shown(patched),
         "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
+    }
+    // Kubernetes applies a strategic patch to the typed object, whose kind it cannot change.
+    if case .strategic = patch {
+      (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
     }
     if let complaint = complaint(aboutKindOf: object, kind) {
       throw unfit(patch.shown(patched), complaint)

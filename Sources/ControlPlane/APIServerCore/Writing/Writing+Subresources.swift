@@ -28,16 +28,11 @@ extension WriteRequest {
   }
 }
 
-/// Which of Kubernetes' subresources are served: for the handlers and for discovery alike.
+/// The subresources that the API server serves.
 enum ServedSubresources {
-  /// A node's `proxy` is left out: `NodeProxy` serves a few pages at its path, and no more.
-  static func isServed(_ subresource: Resource.Subresource) -> Bool {
-    subresource.kind != "v1/NodeProxyOptions"
-  }
-
   /// The verbs of a path's subresource; nil for one that is not served.
   static func verbs(of name: String, below info: RequestInfo) -> [String]? {
     guard info.resource?.rest.isEmpty == true else { return nil }
-    return info.resource?.resource?.subresources.first { $0.name == name && isServed($0) }?.verbs
+    return info.resource?.resource?.subresources.first { $0.name == name }?.verbs
   }
 }

@@ -14,13 +14,8 @@ enum PodDefaults {
       if edit(list, of: &spec, container) { isChanged = true }
     }
     if edit("volumes", of: &spec, volume) { isChanged = true }
-    if dropImageVolumes(&spec) { isChanged = true }
     if Defaults.edit("overhead", of: &spec, Quantities.canonicalize) { isChanged = true }
-    // Amounts of whole pods are behind a gate that is off (PodLevelResources).
-    if spec["resources"] != nil {
-      spec["resources"] = nil
-      isChanged = true
-    }
+    if Defaults.edit("resources", of: &spec, canonicalize) { isChanged = true }
     return accountNames(&spec) || isChanged
   }
 
@@ -42,11 +37,12 @@ enum PodDefaults {
       container["imagePullPolicy"] = .string(pullPolicy(of: image))
       isChanged = true
     }
-    let amountsChanged = Defaults.edit("resources", of: &container) { resources in
-      let limits = Defaults.edit("limits", of: &resources, Quantities.canonicalize)
-      return Defaults.edit("requests", of: &resources, Quantities.canonicalize) || limits
-    }
-    return amountsChanged || isChanged
+    return Defaults.edit("resources", of: &container, canonicalize) || isChanged
+  }
+
+  private static func canonicalize(resources: inout JSONObject) -> Bool {
+    let limits = Defaults.edit("limits", of: &resources, Quantities.canonicalize)
+    return Defaults.edit("requests", of: &resources, Quantities.canonicalize) || limits
   }
 
   /// What may change under its name is pulled always: `:latest`, said or meant. A digest without a
@@ -64,16 +60,11 @@ enum PodDefaults {
       volume["emptyDir"] = .object(JSONObject())
       return true
     }
-    return Defaults.edit("emptyDir", of: &volume) { Quantities.canonicalize("sizeLimit", of: &$0) }
-  }
-
-  /// Volumes of images are behind a gate that is off (ImageVolume).
-  private static func dropImageVolumes(_ spec: inout JSONObject) -> Bool {
-    guard case .array(let volumes)? = spec["volumes"],
-      volumes.contains(where: { $0["image"]?.object != nil })
-    else { return false }
-    spec["volumes"] = .array(volumes.filter { $0["image"]?.object == nil })
-    return true
+    return Defaults.edit("image", of: &volume) { image in
+      guard (image["pullPolicy"]?.string ?? "").isEmpty else { return false }
+      image["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
+      return true
+    } || Defaults.edit("emptyDir", of: &volume) { Quantities.canonicalize("sizeLimit", of: &$0) }
   }
 
   // MARK: - Pods only
@@ -92,7 +83,21 @@ enum PodDefaults {
       }
       if containersChanged { isChanged = true }
     }
-    return isChanged
+    return podRequests(&spec) || isChanged
+  }
+
+  /// A pod with its own limits requests what its containers request, or else its limits.
+  private static func podRequests(_ spec: inout JSONObject) -> Bool {
+    guard spec["resources"]?["limits"]?.object?.isEmpty == false else { return false }
+    let sums = PodSums.ofContainers("requests", .object(spec))
+    return Defaults.edit("resources", of: &spec) { resources in
+      let before = resources
+      for name in PodSums.podLevel where resources["requests"]?[name] == nil {
+        guard let sum = sums[name] else { continue }
+        resources.edit("requests") { $0[name] = .string(sum.description) }
+      }
+      return requestsFromLimits(&resources) || resources != before
+    }
   }
 
   /// Who names a limit asks for as much, unless it says otherwise.
@@ -132,19 +137,21 @@ enum PodDefaults {
     return status
   }
 
-  /// By what all containers ask for of CPU and memory (ComputePodQOS).
+  /// Returns the QoS class, by the CPU and memory of the pod, or else of its containers
+  /// (ComputePodQOS).
   static func qosClass(of spec: JSONObject) -> String {
     let resources = ["cpu", "memory"]
     var hasAny = false
     var isGuaranteed = true
-    for list in containerLists {
-      for container in spec[list]?.array ?? [] {
-        for resource in resources {
-          let request = amount(container["resources"]?["requests"]?[resource])
-          let limit = amount(container["resources"]?["limits"]?[resource])
-          hasAny = hasAny || request != nil || limit != nil
-          isGuaranteed = isGuaranteed && limit != nil && request == limit
-        }
+    let deciding =
+      PodSums.hasOwnResources(.object(spec))
+      ? [.object(spec)] : containerLists.flatMap { spec[$0]?.array ?? [] }
+    for holder in deciding {
+      for resource in resources {
+        let request = amount(holder["resources"]?["requests"]?[resource])
+        let limit = amount(holder["resources"]?["limits"]?[resource])
+        hasAny = hasAny || request != nil || limit != nil
+        isGuaranteed = isGuaranteed && limit != nil && request == limit
       }
     }
     return hasAny ? (isGuaranteed ? "Guaranteed" : "Burstable") : "BestEffort"

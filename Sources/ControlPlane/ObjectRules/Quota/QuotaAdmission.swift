@@ -38,7 +38,7 @@ public struct QuotaAdmission {
     let quotas = all.filter { $0.limits(object, kind) }
     guard !quotas.isEmpty else { return }
     for quota in quotas {
-      if let missing = unspecified(by: quota) {
+      if !PodSums.hasOwnResources(object["spec"]), let missing = unspecified(by: quota) {
         throw forbidden("failed quota: \(quota.name): must specify \(missing)")
       }
     }

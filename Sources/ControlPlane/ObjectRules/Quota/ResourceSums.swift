@@ -72,12 +72,30 @@ struct PodSums {
   let requests: ResourceSums
   let limits: ResourceSums
 
+  /// The resources for which `spec.resources` replaces the containers' sum.
+  static let podLevel = ["cpu", "memory"]
+
+  static func hasOwnResources(_ spec: JSONValue?) -> Bool {
+    guard let own = spec?["resources"] else { return false }
+    return podLevel.contains { own["requests"]?[$0] != nil || own["limits"]?[$0] != nil }
+  }
+
   init(_ spec: JSONValue?) {
     requests = Self.sum("requests", spec)
     limits = Self.sum("limits", spec)
   }
 
   private static func sum(_ field: String, _ spec: JSONValue?) -> ResourceSums {
+    var sum = ofContainers(field, spec)
+    let own = ResourceSums(spec?["resources"]?[field])
+    for name in podLevel where own[name] != nil { sum[name] = own[name] }
+    let overhead = ResourceSums(spec?["overhead"])
+    // What has no limit is not limited by its overhead either.
+    sum.add(field == "limits" ? overhead.only { sum[$0] != nil } : overhead)
+    return sum
+  }
+
+  static func ofContainers(_ field: String, _ spec: JSONValue?) -> ResourceSums {
     var sum = ResourceSums()
     for container in spec?["containers"]?.array ?? [] {
       sum.add(ResourceSums(container["resources"]?[field]))
@@ -98,9 +116,6 @@ struct PodSums {
       }
     }
     sum.raise(to: peak)
-    let overhead = ResourceSums(spec?["overhead"])
-    // What has no limit is not limited by its overhead either.
-    sum.add(field == "limits" ? overhead.only { sum[$0] != nil } : overhead)
     return sum
   }
 }

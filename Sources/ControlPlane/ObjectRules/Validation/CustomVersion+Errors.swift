@@ -10,7 +10,6 @@ extension CustomVersion {
     in object: JSONObject, replacing old: JSONObject, statusOnly: Bool = false,
     _ notes: inout AdmissionNotes
   ) -> [FieldError] {
-    guard object.without("metadata") != old.without("metadata") else { return [] }
     let (errors, warnings) = version.schema.check(object, replacing: old, statusOnly: statusOnly)
     notes.warnings += warnings
     return errors + (version.scale?.errors(in: object) ?? [])

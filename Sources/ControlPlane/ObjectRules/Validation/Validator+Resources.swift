@@ -43,6 +43,37 @@ extension Validator {
     }
   }
 
+  /// A pod's own `resources`, which must cover those of its containers (validatePodResources).
+  mutating func podResources(_ own: JSONObject, of spec: JSONObject) {
+    if own["claims"]?.array?.isEmpty == false {
+      forbidden("claims", "claims may not be set for Resources at pod-level")
+    }
+    resources(own)
+    for field in ["limits", "requests"] {
+      for name in ResourceSums(own[field]).names
+      where !PodSums.podLevel.contains(name) && !ResourceNames.isHugePages(name) {
+        unsupported("\(field)[\(name)]", name, ["cpu", "hugepages-", "memory"])
+      }
+    }
+    let (requests, limits) = (ResourceSums(own["requests"]), ResourceSums(own["limits"]))
+    let sums = PodSums.ofContainers("requests", .object(spec))
+    for name in requests.names {
+      guard let request = requests[name], let sum = sums[name], sum > request else { continue }
+      invalid(
+        "requests[\(name)]", request.description,
+        "must be greater than or equal to aggregate container requests of \(sum)")
+    }
+    for (index, container) in (spec["containers"]?.array ?? []).enumerated() {
+      let asked = ResourceSums(container["resources"]?["limits"])
+      for name in asked.names {
+        guard let limit = limits[name], let amount = asked[name], amount > limit else { continue }
+        invalid(
+          "containers[\(index)][\(name)].limits", amount.description,
+          "must be less than or equal to pod limits of \(limit)")
+      }
+    }
+  }
+
   /// Kubernetes prints these names without quotes.
   private mutating func containerResource(_ name: String) {
     for complaint in NameSyntax.qualifiedNameComplaints(name) {

@@ -82,27 +82,41 @@ extension Validator {
   mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
+    guard before["resources"] == nil else {
+      return forbidden(nil, "pods with pod-level resources cannot be resized")
+    }
     let oldClass = PodDefaults.qosClass(of: before)
     within("spec") { validator in
       for list in ["containers", "initContainers"] {
         let olds = before[list]?.array ?? []
-        validator.each(list, of: spec) { validator, container, place in
-          validator.ifObject("resources", of: container) { $0.resources($1) }
-          let old = place < olds.count ? olds[place]["resources"] : nil
-          if Self.fixedResources(container["resources"]) != Self.fixedResources(old) {
-            validator.forbidden("resources", "only cpu and memory resources are mutable")
-          }
+        guard olds.count == spec[list]?.array?.count ?? 0 else {
+          validator.forbidden(list, "\(list) may not be added or removed on resize")
+          continue
         }
+        validator.each(list, of: spec) { $0.resize(container: $1, of: list, replacing: olds[$2]) }
       }
     }
     guard PodDefaults.qosClass(of: spec) != oldClass else { return }
     invalid("spec", oldClass, "Pod QOS Class may not change as a result of resizing")
   }
 
-  private static func fixedResources(_ resources: JSONValue?) -> [[JSONObject.Member]] {
-    ["limits", "requests"].map { field in
-      (resources?[field]?.object?.members ?? []).filter { !resizable.contains($0.name) }
-        .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+  private mutating func resize(container: JSONObject, of list: String, replacing old: JSONValue) {
+    guard container["name"] == old["name"] else {
+      return forbidden("name", "\(list) may not be renamed or reordered on resize")
+    }
+    ifObject("resources", of: container) { $0.resources($1) }
+    within("resources") { validator in
+      var changesOthers = false
+      for field in ["requests", "limits"] {
+        let new = ResourceList(value: container["resources"]?[field])
+        let before = ResourceList(value: old["resources"]?[field])
+        if Self.resizable.contains(where: { before[$0] != nil && new[$0] == nil }) {
+          validator.forbidden(field, "resource \(field) cannot be removed")
+        }
+        let others = (new.entries + before.entries).filter { !Self.resizable.contains($0.name) }
+        if others.contains(where: { new[$0.name] != before[$0.name] }) { changesOthers = true }
+      }
+      if changesOthers { validator.forbidden(nil, "only cpu and memory resources are mutable") }
     }
   }
 }

@@ -65,6 +65,7 @@ extension Validator {
       if !path.hasPrefix(bytes: "/") { invalid("path", path, "must be an absolute path") }
     case "persistentVolumeClaim":
       if (source["claimName"]?.string ?? "").isEmpty { required("claimName") }
+    case "image": oneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
     case "downwardAPI": downwardAPI(source)
     case "projected": projected(source)
     case "csi", "flexVolume":

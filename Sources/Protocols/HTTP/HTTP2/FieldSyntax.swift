@@ -13,15 +13,13 @@ enum FieldSyntax {
     return true
   }
 
-  /// No NUL, CR or LF, and no space at either end.
+  /// No NUL, CR or LF. The RFC also forbids a space at either end, but Go's clients send such
+  /// values and its servers accept them.
   static func isValidValue(_ value: Bytes) -> Bool {
-    guard !value.isEmpty else { return true }
     for offset in 0..<value.count {
       let byte = value[offset]
       if byte == 0 || byte == 0x0A || byte == 0x0D { return false }
     }
-    return !isBlank(value[0]) && !isBlank(value[value.count - 1])
+    return true
   }
-
-  private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 }
 }

@@ -1,0 +1,57 @@
+public import Base
+public import HTTP
+
+/// Converts the body of a watch into WebSocket messages, one for each event.
+public struct WebSocketWatch: Sendable {
+  private let isProtobuf: Bool
+  private var rest = Bytes()
+
+  /// `fields` are those of the watch's response.
+  public init(_ fields: HeaderFields) {
+    isProtobuf = fields["content-type"]?.hasPrefix("application/vnd.kubernetes.protobuf") == true
+  }
+
+  /// Returns the events that are complete with the next part of the body.
+  public mutating func messages(_ part: Bytes) -> [WebSocketMessage] {
+    rest = rest.isEmpty ? part : Bytes(joining: [rest, part])
+    var messages: [WebSocketMessage] = []
+    while let event = nextEvent {
+      messages.append(WebSocketMessage(isProtobuf ? .binary : .text, rest[event]))
+      rest = rest.dropFirst(event.upperBound)
+    }
+    return messages
+  }
+
+  /// A JSON event is a line. A protobuf event follows its length, which a message does not need.
+  private var nextEvent: Range<Int>? {
+    guard isProtobuf else {
+      return (0..<rest.count).first { rest[$0] == UInt8(ascii: "\n") }.map { 0..<$0 + 1 }
+    }
+    guard rest.count >= 4 else { return nil }
+    let end = (0..<4).reduce(0) { $0 << 8 | Int(rest[$1]) } + 4
+    return end <= rest.count ? 4..<end : nil
+  }
+}
+
+extension HeaderFields {
+  private static let tokenPrefix = "base64url.bearer.authorization.k8s.io."
+
+  /// The fields with a bearer token moved from the WebSocket subprotocols to `authorization`.
+  /// Browsers cannot set that field. The token must not be echoed or forwarded as a subprotocol.
+  public var withoutTokenSubprotocol: HeaderFields {
+    let name: Bytes = "sec-websocket-protocol"
+    guard self[name] != nil, case let offered = list(name),
+      let encoded = offered.lazy.compactMap({ $0.removingPrefix(Self.tokenPrefix) }).first
+    else { return self }
+    var fields = HeaderFields(filter { $0.name != name })
+    let others = offered.filter { !$0.hasPrefix(bytes: Self.tokenPrefix) }
+    if !others.isEmpty { fields.append(name, Bytes(others.joined(separator: ", "))) }
+    guard self["authorization"] == nil else { return fields }
+    // A value that is no token must fail to authenticate, and must not make the request anonymous.
+    let token = Base64.decodeURL(encoded).flatMap { token in
+      !token.isEmpty && token.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } ? token.text : nil
+    }
+    fields.append("authorization", Bytes("Bearer " + (token ?? "invalid")))
+    return fields
+  }
+}
