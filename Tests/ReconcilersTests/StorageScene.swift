@@ -9,7 +9,7 @@ import ReconcilerKit
 struct StorageScene {
   static let reconcilers: [any Reconciler] = [
     Scheduler(), LocalClassReconciler(), VolumeBinder(), LocalProvisioner(), EphemeralClaims(),
-    StorageProtection(),
+    StorageProtection(), AttachDetach(), NodeStorage(),
   ]
 
   var world: World
@@ -17,6 +17,8 @@ struct StorageScene {
   private(set) var disks: [StoreKey: Int64] = [:]
   /// The nodes answer this to every order, and do nothing.
   var excuse: VolumeOutcome?
+  /// The nodes that do not respond to orders.
+  var silentNodes: Set<String> = []
 
   init(seed: UInt64 = 1) {
     let kinds: [Kind] = [.namespace, .persistentVolumeClaim, .pod]
@@ -48,6 +50,14 @@ struct StorageScene {
     settle()
   }
 
+  /// Writes a node's report, with this member `storage`.
+  mutating func report(_ node: String, storage: JSONValue = [:]) {
+    let key = StoreKey.actualNode(node)
+    let report = JSONObject([.init(name: "storage", value: storage)])
+    world.apply(Step([.put(key, report, from: world.truth[key])]))
+    settle()
+  }
+
   mutating func settle() {
     var answered: Int64
     repeat {
@@ -58,8 +68,10 @@ struct StorageScene {
   }
 
   private mutating func answer(_ entry: StoredObject) {
-    guard case .desiredVolume(let node, let name) = entry.key else { return }
-    let bytes = entry.json["bytes"]?.int64
+    guard case .desiredVolume(let node, let name) = entry.key, !silentNodes.contains(node) else {
+      return
+    }
+    let bytes = entry.json["action"] == "use" ? 0 : entry.json["bytes"]?.int64
     if excuse == nil { disks[entry.key] = bytes }
     let outcome = excuse ?? (bytes == nil ? .deleted : .ready(path: "/volumes/\(name)"))
     let key = StoreKey.actualVolume(node: node, name: name)

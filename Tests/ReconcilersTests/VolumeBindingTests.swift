@@ -51,7 +51,7 @@ import Testing
       ([:], false, "WaitForFirstConsumer", "first consumer"),
       (["storageClassName": ""], false, "FailedBinding", "no storage class is set"),
       (["storageClassName": "none"], false, "ProvisioningFailed", "\"none\" not found"),
-      (["storageClassName": "csi"], false, "CSINotSupported", "disks.example"),
+      (["storageClassName": "csi"], false, "ExternalProvisioning", "disks.example"),
       (["storageClassName": "hasty"], false, "ProvisioningFailed", "WaitForFirstConsumer"),
       (["volumeName": "tiny"], false, "VolumeMismatch", "too small"),
       (["accessModes": ["ReadWriteMany"]], true, "ProvisioningFailed", "one node"),

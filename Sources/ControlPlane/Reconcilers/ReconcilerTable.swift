@@ -15,7 +15,7 @@ public enum ReconcilerTable {
     hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
     autoscaling: AutoscalerSettings = AutoscalerSettings(),
     signers: CertificateSigners = CertificateSigners(),
-    balancers: BalancerSettings = BalancerSettings()
+    balancers: BalancerSettings = BalancerSettings(), signToken: TokenSecrets.Sign? = nil
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
@@ -61,12 +61,15 @@ public enum ReconcilerTable {
       SystemClassReconciler(),
       RootCertificatePublisher(certificates: apiServers.rootCertificates),
       ServiceAccountReconciler(),
+      TokenSecrets(certificates: apiServers.rootCertificates, sign: signToken),
       ServiceAddressReconciler(ranges: serviceRanges),
       StatefulSetReconciler(),
       StorageProtection(),
       LocalClassReconciler(),
       VolumeBinder(),
       LocalProvisioner(),
+      AttachDetach(),
+      NodeStorage(),
       EphemeralClaims(),
       JobExpiry(),
     ]

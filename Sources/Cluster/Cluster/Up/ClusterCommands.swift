@@ -234,6 +234,7 @@ struct ClusterCommands {
         "--requestheader-client-ca-file", trusted(.agents),
         "--requestheader-allowed-names", Leaf.frontProxyName,
         "--api-servers", apiServersForPods,
+        "--service-account-private-key-file", folder.key(PKIDirectory.serviceAccounts),
       ] + apiAccess(as: "api/controller-manager") + signingFlags
         + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:

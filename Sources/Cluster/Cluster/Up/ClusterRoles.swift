@@ -42,6 +42,7 @@ enum ClusterRoles {
       prefix("/registry/poddisruptionbudgets/", .readWrite),
       prefix("/election/scheduler-", .readWrite),
     ]
+      + ["csidrivers", "csinodes", "csistoragecapacities"].map { prefix("/registry/\($0)/", .read) }
       + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
         prefix("\($0.prefix)", .read)
       }

@@ -145,7 +145,8 @@ struct ComponentCommand: Sendable {
       apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
       serviceRanges: try ServiceRangeFlags.ranges(values),
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
-      balancers: try BalancerFlags.settings(values))
+      balancers: try BalancerFlags.settings(values),
+      signToken: try SigningFlags.tokenSigner(values))
     return choose(all, values)
   }
 

@@ -5,9 +5,10 @@ import Linux
 import ObjectRules
 import Reconcilers
 
-/// The `--cluster-signing-*` flags of the controller manager, named as Kubernetes names them.
+/// The controller manager's flags for signing certificates and tokens, named as in Kubernetes.
 enum SigningFlags {
   private static let general = "cluster-signing"
+  private static let tokenKey = "service-account-private-key-file"
 
   /// The start of the names of a signer's own two flags.
   private static func prefix(of signer: SigningRequest.Signer) -> String {
@@ -31,6 +32,16 @@ enum SigningFlags {
     flags.declare(
       "\(general)-duration", .duration, default: "8760h",
       help: "maximum validity period of signed certificates")
+    flags.declare(
+      tokenKey, .text,
+      help: "PEM private key used to sign the tokens in service account token Secrets")
+  }
+
+  static func tokenSigner(_ values: FlagValues) throws(BadFlag) -> TokenSecrets.Sign? {
+    guard !values.text(tokenKey).isEmpty else { return nil }
+    let signer = try read(tokenKey, values) { try TokenSigner(PrivateKey(pem: $0)) }
+    // The reconciler reports a failure.
+    return { try? signer.token(claims: $0) }
   }
 
   static func signers(_ values: FlagValues) throws(BadFlag) -> CertificateSigners {

@@ -12,6 +12,10 @@ public enum ObjectGroup: Hashable, Sendable {
   case freeVolumes
   /// The claims with this `volumeName`.
   case claims(naming: String)
+  /// The PersistentVolumes that refer to this CSI volume, and the nodes' orders for it.
+  case csiVolume(CSIVolumeID)
+  /// The VolumeAttachments of the PersistentVolume with this name.
+  case attachments(ofVolume: String)
   /// The Services that name this cluster IP in its canonical form.
   case servicesWithAddress(String)
   /// The Services that name this node port.
@@ -24,6 +28,8 @@ public enum ObjectGroup: Hashable, Sendable {
   case ingresses(naming: ObjectKey)
   /// The HorizontalPodAutoscalers whose target, of any kind, has this name.
   case autoscalers(namespace: String, target: String)
+  /// The Secrets that are meant to contain a token of this service account.
+  case tokenSecrets(account: ObjectKey)
   /// The grants of all nodes for objects of a namespace.
   case grants(namespace: String)
   /// The reports of all nodes' proxies.
@@ -39,6 +45,7 @@ public enum ObjectGroup: Hashable, Sendable {
     switch object.key {
     case .object(let key): return all(of: object, at: key)
     case .actualNode: return object.enforcesNetworkPolicies ? [] : [.reportsWithoutPolicies]
+    case .desiredVolume: return object.orderedCSIVolume.map { [.csiVolume($0)] } ?? []
     case .actualProxy: return [.proxyReports]
     case .grant(_, let source):
       guard case .object(let key)? = StoreKey(source) else { return [] }
@@ -53,8 +60,17 @@ public enum ObjectGroup: Hashable, Sendable {
     case .persistentVolumeClaim:
       return [.claims(naming: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
     case .persistentVolume:
-      guard let claim = CoreV1.PersistentVolume(object).spec.claimRef else { return [.freeVolumes] }
-      return ObjectKey(claim: claim).map { [.volumes(naming: $0)] } ?? []
+      let spec = CoreV1.PersistentVolume(object).spec
+      let csi = CSIVolumeID(spec).map { [ObjectGroup.csiVolume($0)] } ?? []
+      guard let claim = spec.claimRef else { return [.freeVolumes] + csi }
+      return (ObjectKey(claim: claim).map { [.volumes(naming: $0)] } ?? []) + csi
+    case .volumeAttachment:
+      let name = StorageV1.VolumeAttachment(object).spec.source.persistentVolumeName
+      return name.map { [.attachments(ofVolume: $0)] } ?? []
+    case .secret:
+      return object.meta.annotations["kubernetes.io/service-account.name"].map {
+        [.tokenSecrets(account: ObjectKey(.serviceAccount, namespace: key.namespace, name: $0))]
+      } ?? []
     case .service: return groups(ofService: CoreV1.Service(object).spec)
     case .deployment:
       let follows = [RolloutAnnotation.rolloutOnChange, .restartOnChange].contains {
@@ -73,7 +89,8 @@ public enum ObjectGroup: Hashable, Sendable {
     switch self {
     case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses: true
     case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources, .ingresses,
-      .autoscalers, .grants, .proxyReports, .reportsWithoutPolicies:
+      .autoscalers, .csiVolume, .attachments, .tokenSecrets, .grants, .proxyReports,
+      .reportsWithoutPolicies:
       false
     }
   }
@@ -104,6 +121,11 @@ public enum ObjectGroup: Hashable, Sendable {
 extension StoredObject {
   /// Whether a node's report says that its agent enforces NetworkPolicies.
   public var enforcesNetworkPolicies: Bool { json["isolation"]?["networkPolicies"] == true }
+
+  /// The CSI volume that a node's volume order is about.
+  public var orderedCSIVolume: CSIVolumeID? {
+    json["volume"]?.string.flatMap(CSIVolumeID.init(uniqueName:))
+  }
 
   /// The claims that a pod names, in the order of their names.
   public var claimKeys: [ObjectKey] {

@@ -15,6 +15,8 @@ import Registry
 ///
 /// Each of these stays as it is once it is known, since containers may have begun with it.
 ///
+/// `csiDrivers` has the spec of each CSIDriver that the pod's volumes name.
+///
 /// `origin` is for the record that the node keeps once the pod is gone. It holds the uid of the
 /// namespace, the controller, and the reason of a preemption or an eviction.
 ///
@@ -35,6 +37,7 @@ struct DesiredPod {
   /// A claim costs two of a transaction's 128 compares. Each write is followed by a plan for the
   /// rest.
   private static let claimsPerStepMax = 30
+  private static let driversPerStepMax = 2
 
   /// `told` is the value that the node has so far.
   init(_ pod: StoredObject, on node: String, told: JSONObject?, in view: ClusterView) {
@@ -51,6 +54,7 @@ struct DesiredPod {
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
     value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
+    value["csiDrivers"] = csiDrivers(told: told?["csiDrivers"]?.object ?? JSONObject())
     // During an upgrade an older dispatcher removes it, and the two must not write in turns.
     if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
     value[PodDrain.field] = told.flatMap(drainSeconds)
@@ -156,6 +160,28 @@ struct DesiredPod {
     return claims.isEmpty ? nil : .object(claims)
   }
 
+  /// Returns the names of the CSI drivers of a desired pod's volumes.
+  static func csiDriverNames(of pod: JSONObject) -> Set<String> {
+    let claims = (pod["claims"]?.object?.members ?? []).map { $0.value["spec"] ?? .null }
+    let volumes = claims + (pod["spec"]?["volumes"]?.array ?? [])
+    return Set(volumes.compactMap { $0["csi"]?["driver"]?.string })
+  }
+
+  /// A spec stays after its CSIDriver is deleted, so that the pod's volumes remain valid.
+  private mutating func csiDrivers(told: JSONObject) -> JSONValue? {
+    var drivers = told
+    var left = Self.driversPerStepMax
+    for name in Self.csiDriverNames(of: value).sorted() where left > 0 {
+      guard let driver = view[ObjectKey(.csiDriver, name: name)],
+        case let spec = StorageV1.CSIDriver(driver).spec.value, spec != told[name]
+      else { continue }
+      guards.append(.unchanged(driver))
+      drivers[name] = spec
+      left -= 1
+    }
+    return drivers.isEmpty ? nil : .object(drivers)
+  }
+
   private mutating func claim(_ name: String) -> JSONValue {
     func problem(_ text: String) -> JSONValue {
       ["problem": .string("persistentvolumeclaim \"\(name)\" \(text)")]
@@ -177,6 +203,7 @@ struct DesiredPod {
     var mount = volume.spec
     (mount.accessModes, mount.capacity, mount.claimRef, mount.nodeAffinity) = ([], .empty, nil, nil)
     (mount.persistentVolumeReclaimPolicy, mount.storageClassName) = ("", "")
+    mount.volumeAttributesClassName = nil
     if mount.volumeMode == "Filesystem" { mount.volumeMode = nil }
     return ["volume": .string(volume.name), "spec": mount.value]
   }

@@ -2,7 +2,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Tells each node which pods it must run: forevery bound pod the key
+/// Tells each node which pods it must run: for every bound pod the key
 /// `/nodes/<node>/desired/pods/<uid>` equals what the node needs of it (`DesiredPod`), and the node
 /// may read the ConfigMaps and Secrets that the pod names (`Grants`).
 ///
@@ -16,7 +16,8 @@ public struct Dispatcher: Reconciler {
   /// `kinds`: those that the cluster can have objects of.
   public init(kinds: [Kind] = Kind.all) {
     let read: [Kind] = [
-      .namespace, .node, .persistentVolume, .persistentVolumeClaim, .pod, .runtimeClass, .service,
+      .csiDriver, .namespace, .node, .persistentVolume, .persistentVolumeClaim, .pod, .runtimeClass,
+      .service,
     ]
     collections = read.filter(kinds.contains).map(Collection.objects) + [.nodes]
   }
@@ -72,6 +73,12 @@ public struct Dispatcher: Reconciler {
     case .persistentVolumeClaim: users(ofClaim: key)
     case .persistentVolume: PersistentVolume(object)?.claimKey.map(users) ?? []
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
+    case .csiDriver:
+      view.objects(.pod).filter { pod in
+        place(of: pod).flatMap { view[$0] }.map {
+          DesiredPod.csiDriverNames(of: $0.json).contains(key.name)
+        } == true
+      }
     case .runtimeClass:
       view.objects(.pod).filter { CoreV1.Pod($0).spec.runtimeClassName == key.name }
     default: []

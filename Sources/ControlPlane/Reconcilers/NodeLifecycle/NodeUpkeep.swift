@@ -56,13 +56,15 @@ struct NodeUpkeep {
     }
   }
 
-  /// What users advertise in `capacity` is to be had, and what they take away is not (the kubelet's
-  /// setter of `allocatable`).
+  /// Copies the extended resources that users have set in `capacity` to `allocatable`, as the
+  /// kubelet does. For the resources of device plugins, the node reports both amounts.
   private func offerExtendedResources(of status: inout CoreV1.NodeStatus) {
     let capacity = status.capacity.json
     guard !status.allocatable.isEmpty else { return }
     for name in (capacity.members + status.allocatable.json.members).map(\.name)
-    where name.contains(byte: "/") && !name.contains("kubernetes.io/") {
+    where name.contains(byte: "/") && !name.contains("kubernetes.io/")
+      && reported.capacity.json[name] == nil
+    {
       status.allocatable.json[name] = capacity[name]
     }
   }

@@ -68,7 +68,7 @@ public struct PodGarbage: Reconciler {
   }
 
   /// With this taint an administrator vouches that nothing runs on a node that is not ready.
-  private static func isOutOfService(_ node: StoredObject) -> Bool {
+  static func isOutOfService(_ node: StoredObject) -> Bool {
     guard let facts = node.node, !facts.isReady else { return false }
     return facts.taints.contains { $0.key == "node.kubernetes.io/out-of-service" }
   }

@@ -74,9 +74,11 @@ public struct PodStatusReconciler: Reconciler {
     return Plan([Step([.updateStatus(from: pod, to: wanted.json)], guards: guards, event: note)])
   }
 
-  /// The node has acted on the deletion, and nothing of the pod runs any more.
+  /// Whether the node has acted on the deletion, and nothing of the pod runs or is mounted. A
+  /// driver must not be asked to delete a volume that is still mounted.
   private static func hasStopped(_ report: StoredObject, _ desired: StoredObject) -> Bool {
     guard desired.meta.isBeingDeleted, report.pod?.hasEnded == true,
+      report.json["hasMounts"] != true,
       let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision
     else { return false }
     return CoreV1.Pod(report).status.allContainerStatuses.allSatisfy { $0.state.running == nil }

@@ -24,7 +24,8 @@ public struct Scheduler: Reconciler {
   /// On a pod that fits nowhere: what each node said, as JSON.
   public static let verdictsAnnotation = "keelson.dev/scheduling-verdicts"
   private static let optionalKinds: [Kind] = [
-    .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget,
+    .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget, .csiDriver,
+    .csiNode, .csiStorageCapacity,
   ]
 
   /// `kinds`: those that the cluster can have objects of.

@@ -10,6 +10,7 @@ struct SchedulerIndex: ViewIndex {
   private(set) var queue = SchedulingQueue()
   private var search = NodeSearch()
   private var changes = ClusterChanges()
+  private var provisioning = ProvisioningBackoff()
   /// Where the last plan held room. A pod may have been parked for lack of just that.
   private var holds: [StoreKey: (resident: AssignedPod, node: String)] = [:]
   /// How often a pod was put through the filters.
@@ -32,6 +33,7 @@ struct SchedulerIndex: ViewIndex {
   mutating func follow(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
     snapshot.follow(old: old, new: new, in: view)
     if queue.hasParked { changes.note(old: old, new: new) }
+    provisioning.follow(old: old, new: new)
     guard (new ?? old)?.objectKey?.kind == .pod else { return }
     queue.replace(old, by: new.flatMap { scheduler.isWaiting($0) ? $0 : nil })
   }
@@ -127,6 +129,10 @@ struct SchedulerIndex: ViewIndex {
       } else if let refusal {
         queue.park(turn.line, because: refusal)
         verdicts += round.snapshot.nodes.count
+      } else if let delay = pods.compactMap({ provisioning.delay(of: $0, now: round.context.now) })
+        .max()
+      {
+        plan.lookAgain = min(plan.lookAgain ?? delay, delay)
       } else {
         plan.steps += steps
       }

@@ -96,13 +96,24 @@ struct SchedulingRound {
         SchedulingVerdict(error.message, by: "VolumeBinding", nodes: snapshot.nodes.count))
     }
     let profile = profiles[applicant.scheduler] ?? SchedulerProfile()
-    let found = search.best(
-      for: applicant, filters(applicant, claims), profile, in: snapshot, random: &context.random)
+    var found: Int?
+    if var strict = claims, strict.mayCreateLocalVolume {
+      strict.requiresLocalSpace = true
+      found = best(for: applicant, strict, profile)
+    }
+    found = found ?? best(for: applicant, claims, profile)
     guard let found else { return makeRoom(applicant, filters(applicant, claims), profile) }
     hold(AssignedPod(pod), at: found)
     guard let claims else { return .node(found, guards: []) }
     let steps = volumes.settle(claims, on: snapshot.nodes[found])
     return claims.isReady ? .node(found, guards: claims.guards) : .awaitsVolumes(steps)
+  }
+
+  private mutating func best(
+    for applicant: PodSignature, _ claims: VolumeFilter?, _ profile: SchedulerProfile
+  ) -> Int? {
+    let filters = filters(applicant, claims)
+    return search.best(for: applicant, filters, profile, in: snapshot, random: &context.random)
   }
 
   private mutating func filters(_ applicant: PodSignature, _ claims: VolumeFilter?) -> NodeFilters {

@@ -45,12 +45,34 @@ struct VolumeClaim {
     view[ObjectKey(.storageClass, name: className ?? "")].map(StorageClass.init)
   }
 
+  /// Returns whether the claim's class has the built-in provisioner.
+  func isLocal(in view: ClusterView) -> Bool {
+    storageClass(in: view)?.provisioner == LocalProvisioner.identity
+  }
+
   /// The `claimRef` of a volume that is this claim's.
   var reference: CoreV1.ObjectReference {
     CoreV1.ObjectReference {
       ($0.kind, $0.namespace, $0.name) = ("PersistentVolumeClaim", key.namespace, key.name)
       ($0.uid, $0.apiVersion, $0.resourceVersion) = (meta.uid, "v1", "\(object.modRevision)")
     }
+  }
+
+  /// Returns the status update for a step of a resize. It replaces the conditions of earlier steps.
+  /// A `capacity` completes the resize.
+  func resizeStatus(
+    condition type: String? = nil, message: String = "", capacity: Quantity? = nil, at now: WallTime
+  ) -> Intent {
+    var updated = CoreV1.PersistentVolumeClaim(object)
+    updated.status.conditions.removeAll {
+      ["Resizing", "FileSystemResizePending"].contains($0.type)
+    }
+    if let type { updated.status.conditions.set(.init(type, "True", "", message), at: now) }
+    if let capacity {
+      updated.status.capacity["storage"] = capacity
+      updated.status.allocatedResourceStatuses = .empty
+    }
+    return .updateStatus(from: object, to: updated.json)
   }
 
   // MARK: - Finding a volume

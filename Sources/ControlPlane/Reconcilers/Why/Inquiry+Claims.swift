@@ -65,7 +65,8 @@ extension Inquiry {
     guard let storage, !hasMatch else { return unbound }
     guard storage.provisioner == LocalProvisioner.identity else {
       return Explanation(
-        "the provisioner \(storage.provisioner) has not created a volume for it",
+        "the provisioner \(storage.provisioner) has not created a volume for it"
+          + (warning(about: claim.object, reasons: ["ProvisioningFailed"]).map { ": \($0)" } ?? ""),
         remedy: "start that provisioner, or use a StorageClass with the provisioner "
           + LocalProvisioner.identity)
     }

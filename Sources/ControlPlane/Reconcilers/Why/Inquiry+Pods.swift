@@ -61,6 +61,9 @@ extension Inquiry {
     guard behind.isRunning else {
       let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
       var message = behind.waitingMessage ?? warning(about: pod, reasons: reasons)
+      if message?.contains(bytes: "is not attached to the node") == true {
+        message = warning(about: pod, reasons: ["FailedAttachVolume"]) ?? message
+      }
       if message?.contains(bytes: "hostPath type check failed") == true {
         message = pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first ?? message
       }

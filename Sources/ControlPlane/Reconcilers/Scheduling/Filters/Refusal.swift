@@ -15,6 +15,8 @@ enum Refusal: Hashable {
   case volumeZone
   case volumeMissing
   case noVolume
+  case noStorage
+  case volumeLimit
   case spreadLabel
   case spread
   case podAffinity
@@ -30,7 +32,8 @@ enum Refusal: Hashable {
     case .ports: "NodePorts"
     case .tooManyPods, .insufficient: "NodeResourcesFit"
     case .claimInUse: "VolumeRestrictions"
-    case .volumeAffinity, .volumeMissing, .noVolume: "VolumeBinding"
+    case .volumeAffinity, .volumeMissing, .noVolume, .noStorage: "VolumeBinding"
+    case .volumeLimit: "NodeVolumeLimits"
     case .volumeZone: "VolumeZone"
     case .spreadLabel, .spread: "PodTopologySpread"
     case .podAffinity, .podAntiAffinity, .existingAntiAffinity: "InterPodAffinity"
@@ -53,6 +56,8 @@ enum Refusal: Hashable {
     case .volumeZone: "node(s) had no available volume zone"
     case .volumeMissing: "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)"
     case .noVolume: "node(s) didn't find available persistent volumes to bind"
+    case .noStorage: "node(s) did not have enough free storage"
+    case .volumeLimit: "node(s) exceed max volume count"
     case .spreadLabel:
       "node(s) didn't match pod topology spread constraints (missing required label)"
     case .spread: "node(s) didn't match pod topology spread constraints"

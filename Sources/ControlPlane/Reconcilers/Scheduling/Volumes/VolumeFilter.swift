@@ -7,6 +7,10 @@ struct VolumeFilter {
   var needs: [(claim: VolumeClaim, need: Need)] = []
   /// The pods that use a ReadWriteOncePod claim of this pod, which waits until they are gone.
   var rivals: Set<StoreKey> = []
+  var limits: VolumeLimits?
+  /// Whether a node must be able to reserve the space of new local volumes. Otherwise it creates
+  /// plain directories.
+  var requiresLocalSpace = false
 
   enum Need {
     case bound(PersistentVolume)
@@ -14,7 +18,7 @@ struct VolumeFilter {
     case binding(PersistentVolume)
     case provisioning(node: String)
     /// The claim waits for its first pod. It may have one of these volumes, or else a new one.
-    case open([PersistentVolume], StorageClass)
+    case open([PersistentVolume], StorageClass, StorageCapacity)
     case impossible(Refusal)
   }
 
@@ -34,6 +38,12 @@ struct VolumeFilter {
     }
   }
 
+  var mayCreateLocalVolume: Bool {
+    needs.contains {
+      if case .open(_, _, let capacity) = $0.need { capacity.isLocal } else { false }
+    }
+  }
+
   var guards: [Guard] { needs.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
 
   func refusal(by node: NodeState) -> Refusal? {
@@ -48,14 +58,31 @@ struct VolumeFilter {
       case .open: break
       }
     }
-    return choices(on: node) == nil ? .noVolume : nil
+    guard let choices = choices(on: node) else { return .noVolume }
+    if limits?.areExceeded(on: node) == true { return .volumeLimit }
+    let new = choices.filter { $0.volume == nil }.map(\.claim.key)
+    return hasSpace(forClaims: new, on: node) ? nil : .noStorage
+  }
+
+  private func hasSpace(forClaims keys: [ObjectKey], on node: NodeState) -> Bool {
+    var localBytes: Int64 = 0
+    for case (let claim, .open(_, _, let capacity)) in needs where keys.contains(claim.key) {
+      var bytes = claim.request.value
+      if capacity.isLocal {
+        guard requiresLocalSpace else { continue }
+        localBytes = saturatingSum(localBytes, bytes)
+        bytes = localBytes
+      }
+      if !capacity.hasRoom(for: bytes, on: node) { return false }
+    }
+    return true
   }
 
   /// Returns the volume that each open claim would get on a node, where nil stands for a new one.
   /// The whole is nil if one claim would get none.
   func choices(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
     var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
-    for case (let claim, .open(let volumes, let storage)) in needs {
+    for case (let claim, .open(let volumes, let storage, _)) in needs {
       let volume = volumes.first { volume in
         volume.isReachable(from: node.meta)
           && !choices.contains { $0.volume?.name == volume.name }

@@ -6,6 +6,10 @@ import ReconcilerKit
 struct VolumeLedger {
   private let view: ClusterView
   private lazy var free = PersistentVolume.free(in: view)
+  /// By node: the bytes of the local volumes that have been requested and are not created yet.
+  private lazy var pendingLocalBytes: [String: Int64] = Self.pendingLocalBytes(in: view)
+  /// By StorageClass, for those with another provisioner than the built-in one.
+  private var capacities: [String: StorageCapacity] = [:]
   private var chosen: [ObjectKey: VolumeFilter.Need] = [:]
   private var claimsInUse: Set<ObjectKey> = []
 
@@ -34,7 +38,9 @@ struct VolumeLedger {
       filter.needs.append((claim, try need(of: claim)))
       if claim.isForOnePod { filter.rivals.formUnion(users(of: claim)) }
     }
-    return filter.needs.isEmpty ? nil : filter
+    guard !filter.needs.isEmpty else { return nil }
+    filter.limits = VolumeLimits(for: pod, in: view)
+    return filter
   }
 
   private func claim(_ key: ObjectKey, of pod: StoredObject) throws(Obstacle) -> VolumeClaim {
@@ -68,7 +74,24 @@ struct VolumeLedger {
     guard claim.volumeName.isEmpty, let storage = claim.storageClass(in: view),
       storage.waitsForConsumer
     else { throw Obstacle(message: "pod has unbound immediate PersistentVolumeClaims") }
-    return .open(claim.matches(among: free), storage)
+    return .open(claim.matches(among: free), storage, capacity(of: storage))
+  }
+
+  private mutating func capacity(of storage: StorageClass) -> StorageCapacity {
+    if storage.provisioner == LocalProvisioner.identity {
+      return .local(pending: pendingLocalBytes)
+    }
+    let name = storage.object.meta.name
+    let capacity = capacities[name] ?? StorageCapacity(of: storage, in: view)
+    capacities[name] = capacity
+    return capacity
+  }
+
+  private static func pendingLocalBytes(in view: ClusterView) -> [String: Int64] {
+    view.members(of: .unboundClaims).compactMap(VolumeClaim.init).reduce(into: [:]) { sums, claim in
+      guard let node = claim.selectedNode, claim.isLocal(in: view) else { return }
+      sums[node] = saturatingSum(sums[node] ?? 0, claim.request.value)
+    }
   }
 
   private func users(of claim: VolumeClaim) -> [StoreKey] {
@@ -87,6 +110,10 @@ struct VolumeLedger {
         return Step([reservation], guards: guards)
       }
       chosen[claim.key] = .provisioning(node: node.name)
+      if claim.isLocal(in: view) {
+        pendingLocalBytes[node.name] = saturatingSum(
+          pendingLocalBytes[node.name] ?? 0, claim.request.value)
+      }
       var updated = CoreV1.PersistentVolumeClaim(claim.object)
       updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = node.name
       return Step([.update(from: claim.object, to: updated.json)], guards: guards)

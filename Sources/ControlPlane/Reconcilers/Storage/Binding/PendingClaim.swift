@@ -50,12 +50,7 @@ struct PendingClaim {
         manually by the system administrator. If volume creation is delayed, please verify that \
         the provisioner is running and correctly registered.
         """)
-    let advice = """
-      Keelson does not support CSI drivers and mounts only local and hostPath volumes. If \
-      '\(provisioner)' is not running, recreate the StorageClass with the provisioner \
-      \(LocalProvisioner.identity).
-      """
-    return .telling([waiting, .warning(claim.object, "CSINotSupported", advice)], in: view)
+    return .telling([waiting], in: view)
   }
 
   private func tell(_ reason: String, _ message: String) -> Plan {

@@ -49,10 +49,12 @@ public struct LocalProvisioner: Reconciler {
     guard case .key(.desiredVolume(let node, let name)) = key,
       let place = VolumePlace(node: node, name: name)
     else { return .nothing }
-    let errand = LocalVolumeOperation(place: place, view: view)
+    let operation = VolumeOperation(node: node, name: name, view: view)
     guard let volume = PersistentVolume(view[place.volumeKey]),
       VolumePlace(of: volume.object) == place
-    else { return VolumeMaking(errand: errand, view: view).plan }
-    return VolumeUpkeep(volume: volume, errand: errand, view: view, now: context.now).plan
+    else { return VolumeMaking(place: place, operation: operation, view: view).plan }
+    return VolumeUpkeep(
+      volume: volume, place: place, operation: operation, view: view, now: context.now
+    ).plan
   }
 }

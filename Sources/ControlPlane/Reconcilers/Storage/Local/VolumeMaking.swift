@@ -3,18 +3,19 @@ import ReconcilerKit
 
 /// Decides the next write for a local volume that has no PersistentVolume.
 struct VolumeMaking {
-  let errand: LocalVolumeOperation
+  let place: VolumePlace
+  let operation: VolumeOperation
   let view: ClusterView
 
-  private var place: VolumePlace { errand.place }
-
   var plan: Plan {
-    switch errand.order {
-    case .keep: write(errand.withdrawal)
-    case .delete where errand.outcome == .deleted, .deleteIfEmpty where errand.outcome == .deleted:
-      write(errand.withdrawal)
+    switch operation.order {
+    case .keep: write(operation.withdrawal)
+    case .delete where operation.outcome == .deleted,
+      .deleteIfEmpty where operation.outcome == .deleted:
+      write(operation.withdrawal)
     case .make: request.map(pursue) ?? abandon()
     case .delete, .deleteIfEmpty, nil: request.map(pursue) ?? .nothing
+    case .use, .release: .nothing
     }
   }
 
@@ -33,14 +34,14 @@ struct VolumeMaking {
   private func pursue(_ request: VolumeRequest) -> Plan {
     let claim = request.claim
     guard let node = view[place.nodeKey] else { return reschedule(request, because: "not found") }
-    if errand.order == .delete || errand.order == .deleteIfEmpty { return .nothing }
+    if operation.order == .delete || operation.order == .deleteIfEmpty { return .nothing }
     let bytes = request.capacity.value
-    guard errand.order == .make(bytes: bytes) else {
+    guard operation.order == .make(bytes: bytes) else {
       let note = EventNote(
         regarding: claim.object, reason: "Provisioning",
         message: "External provisioner is provisioning volume for claim "
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
-      return write([errand.give(.make(bytes: bytes))], event: note)
+      return write([operation.give(.make(bytes: bytes))], event: note)
     }
     // Until the taint has followed the condition, the scheduler could choose this node again.
     let isTainted =
@@ -48,12 +49,12 @@ struct VolumeMaking {
     if node.node?.isReady != true, isTainted, view[.heartbeat(place.node)] == nil {
       return reschedule(request, because: "is not responding")
     }
-    switch errand.outcome {
+    switch operation.outcome {
     case .ready(let path, let reason):
       let volume = request.volume(
         named: place.name, at: path, on: node.meta, unlimitedBecause: reason)
       return write(
-        [.create(.persistentVolume, volume), errand.give(.keep(bytes: bytes))],
+        [.create(.persistentVolume, volume), operation.give(.keep(bytes: bytes))],
         event: success(claim, unlimitedBecause: reason))
     case .failed(let cause): return .telling([request.failure(cause)], in: view)
     case .awaitsRestart, .deleted, nil: return .nothing
@@ -74,7 +75,7 @@ struct VolumeMaking {
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
     var intents: [Intent] = [.update(from: request.claim.object, to: updated.json)]
-    if case .make = errand.order { intents.append(errand.give(.deleteIfEmpty)) }
+    if case .make = operation.order { intents.append(operation.give(.deleteIfEmpty)) }
     return Plan([
       Step(
         intents, guards: [.asSeen(place.nodeKey, in: view), .absent(.object(place.volumeKey))],
@@ -85,8 +86,8 @@ struct VolumeMaking {
   /// Only a view that is as new as the order can say that its claim no longer wants it.
   private func abandon() -> Plan {
     guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
-    let ordered = errand.entry?.modRevision ?? 0
-    return view.reached < ordered ? .waiting(for: ordered) : write([errand.give(.deleteIfEmpty)])
+    let ordered = operation.entry?.modRevision ?? 0
+    return view.reached < ordered ? .waiting(for: ordered) : write([operation.give(.deleteIfEmpty)])
   }
 
   /// The step depends on the claim that its event is about.

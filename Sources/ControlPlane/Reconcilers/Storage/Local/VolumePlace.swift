@@ -35,7 +35,6 @@ struct VolumePlace: Equatable {
 
   var claimUID: String { String(name.dropFirst(Self.prefix.count)) }
   var orderKey: StoreKey { .desiredVolume(node: node, name: name) }
-  var reportKey: StoreKey { .actualVolume(node: node, name: name) }
   var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: name) }
   var nodeKey: ObjectKey { ObjectKey(.node, name: node) }
 }

@@ -23,7 +23,8 @@ struct VolumeRequest {
     }
     if claim.accessModes.contains(where: { $0 != "ReadWriteOnce" && $0 != "ReadWriteOncePod" }) {
       return
-        "a local volume is accessible from one node only; use ReadWriteOnce or ReadWriteOncePod"
+        "a local volume is accessible from one node only; use ReadWriteOnce or ReadWriteOncePod, "
+        + "or use NFS or a CSI driver"
     }
     if claim.spec.volumeMode == "Block" { return "volumeMode: Block is not supported" }
     if claim.spec.selector != nil { return "the PVC's spec.selector is not supported" }

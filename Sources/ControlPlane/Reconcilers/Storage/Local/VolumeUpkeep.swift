@@ -6,16 +6,15 @@ import ReconcilerKit
 /// Decides the next write for a local volume that has its PersistentVolume.
 struct VolumeUpkeep {
   let volume: PersistentVolume
-  let errand: LocalVolumeOperation
+  let place: VolumePlace
+  let operation: VolumeOperation
   let view: ClusterView
   let now: WallTime
-
-  private static let growthConditions = ["Resizing", "FileSystemResizePending"]
 
   var plan: Plan {
     // Another's finalizer may hold the object long after all is done here.
     if volume.meta.isBeingDeleted, !isHeld { return .nothing }
-    if errand.order == .delete { return awaitDeletion() }
+    if operation.order == .delete { return awaitDeletion() }
     let claim = volume.claim(in: view)
     if let claim, claim.volumeName == volume.name { return keep(for: claim) }
     // A claim that has been bound to the volume keeps it, whatever has become of the `claimRef`.
@@ -26,7 +25,7 @@ struct VolumeUpkeep {
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
     {
-      return write([errand.give(.delete), .delete(volume.object, DeleteOptions())])
+      return write([operation.give(.delete), .delete(volume.object, DeleteOptions())])
     }
     return volume.meta.isBeingDeleted ? write([letGo]) : keep(for: nil)
   }
@@ -36,11 +35,11 @@ struct VolumeUpkeep {
 
   /// Nobody waits for a node that was deleted. Its order stays, in case it comes back.
   private func awaitDeletion() -> Plan {
-    let node = errand.place.nodeKey
+    let node = place.nodeKey
     guard isHeld else { return .nothing }
-    if errand.outcome == .deleted { return write([letGo]) }
+    if operation.outcome == .deleted { return write([letGo]) }
     if view[node] == nil { return Plan([Step([letGo], guards: [.absent(.object(node))])]) }
-    guard case .failed(let cause)? = errand.outcome else { return .nothing }
+    guard case .failed(let cause)? = operation.outcome else { return .nothing }
     return .telling([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
   }
 
@@ -48,14 +47,14 @@ struct VolumeUpkeep {
     let growing = claim?.wantsToGrow == true ? claim : nil
     let capacity = max(volume.capacity, growing?.request ?? .zero)
     let order = VolumeOrder.keep(bytes: max(capacity.value, 1))
-    guard errand.order == order else {
-      guard let growing else { return write([errand.give(order)]) }
+    guard operation.order == order else {
+      guard let growing else { return write([operation.give(order)]) }
       let text = "External resizer is resizing volume \(volume.name)"
       return write(
-        [errand.give(order), status(of: growing, condition: "Resizing")],
+        [operation.give(order), growing.resizeStatus(condition: "Resizing", at: now)],
         event: EventNote(regarding: growing.object, reason: "Resizing", message: text))
     }
-    switch errand.outcome {
+    switch operation.outcome {
     case .ready: return growing.map { grown($0, to: capacity) } ?? .nothing
     case .awaitsRestart: return growing.map(awaitRestart) ?? .nothing
     case .failed(let cause):
@@ -71,9 +70,12 @@ struct VolumeUpkeep {
     var updated = CoreV1.PersistentVolume(volume.object)
     updated.spec.capacity["storage"] = capacity
     let text =
-      "MountVolume.NodeExpandVolume succeeded for volume \"\(volume.name)\" \(errand.place.node)"
+      "MountVolume.NodeExpandVolume succeeded for volume \"\(volume.name)\" \(place.node)"
     return write(
-      [.update(from: volume.object, to: updated.json), status(of: claim, capacity: capacity)],
+      [
+        .update(from: volume.object, to: updated.json),
+        claim.resizeStatus(capacity: capacity, at: now),
+      ],
       event: EventNote(regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text)
     )
   }
@@ -84,22 +86,10 @@ struct VolumeUpkeep {
     let text =
       "Waiting for user to (re-)start a pod to finish file system resize of volume on node."
     return write(
-      [status(of: claim, condition: type, message: text)],
+      [claim.resizeStatus(condition: type, message: text, at: now)],
       event: EventNote(
         regarding: claim.object, reason: "FileSystemResizeRequired",
         message: "Require file system resize of volume on node"))
-  }
-
-  /// The condition takes the place of all earlier ones about growth.
-  private func status(
-    of claim: VolumeClaim, condition type: String? = nil, message: String? = nil,
-    capacity: Quantity? = nil
-  ) -> Intent {
-    var updated = CoreV1.PersistentVolumeClaim(claim.object)
-    updated.status.conditions.removeAll { Self.growthConditions.contains($0.type) }
-    if let type { updated.status.conditions.set(.init(type, "True", "", message ?? ""), at: now) }
-    if let capacity { updated.status.capacity["storage"] = capacity }
-    return .updateStatus(from: claim.object, to: updated.json)
   }
 
   private func write(_ intents: [Intent], event: EventNote? = nil) -> Plan {

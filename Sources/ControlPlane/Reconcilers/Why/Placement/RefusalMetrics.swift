@@ -41,7 +41,7 @@ struct RefusalMetrics {
       let domains = filters.around.requiredNear.map { domain($0.topologyKey) }
       return "\(listed(domains)) has no pod matching the pod's affinity"
     case .unschedulable, .taint, .pinnedElsewhere, .claimInUse, .volumeAffinity, .volumeZone,
-      .volumeMissing, .noVolume, .spreadLabel:
+      .volumeMissing, .noVolume, .noStorage, .volumeLimit, .spreadLabel:
       return "the node has \(obstacle(refusal))"
     }
   }
@@ -99,6 +99,8 @@ extension Refusal {
     case .claimInUse: "no access to a ReadWriteOncePod PVC that another pod uses"
     case .volumeAffinity, .volumeZone: "no access to the pod's volume"
     case .volumeMissing, .noVolume: "no volume for the pod's PVC"
+    case .noStorage: "insufficient storage capacity for the pod's PVC"
+    case .volumeLimit: "reached the CSI driver's volume limit"
     case .spreadLabel: "no label for the topologyKey of a topology spread constraint"
     case .spread: "too many matching pods for a topology spread constraint"
     case .podAffinity: "no pod that satisfies the required pod affinity"

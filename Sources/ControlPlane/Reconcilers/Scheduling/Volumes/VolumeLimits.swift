@@ -1,0 +1,41 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The filter NodeVolumeLimits: a node has at most as many volumes of a CSI driver as its CSINode
+/// allows.
+struct VolumeLimits {
+  private let view: ClusterView
+  /// The pod's claims by driver.
+  private let claims: [String: [ObjectKey]]
+
+  /// Returns nil if no limit can apply to the pod.
+  init?(for pod: StoredObject, in view: ClusterView) {
+    guard view.count(of: .csiNode) > 0 else { return nil }
+    self.view = view
+    claims = Dictionary(grouping: pod.claimKeys) { Self.driver(of: $0, in: view) }
+  }
+
+  func areExceeded(on node: NodeState) -> Bool {
+    guard let object = view[ObjectKey(.csiNode, name: node.name)] else { return false }
+    return StorageV1.CSINode(object).spec.drivers.contains { driver in
+      guard let wanted = claims[driver.name], let limit = driver.allocatable?.count else {
+        return false
+      }
+      let present = Set(
+        node.residents.flatMap(\.pod.claimKeys).filter {
+          Self.driver(of: $0, in: view) == driver.name
+        })
+      return !present.isSuperset(of: wanted) && present.union(wanted).count > limit
+    }
+  }
+
+  /// Returns the CSI driver of a claim's volume, or the provisioner that will create the volume.
+  private static func driver(of key: ObjectKey, in view: ClusterView) -> String {
+    guard let claim = VolumeClaim(view[key]) else { return "" }
+    guard let volume = PersistentVolume(view[claim.volumeKey]) else {
+      return claim.storageClass(in: view)?.provisioner ?? ""
+    }
+    return volume.spec.csi?.driver ?? ""
+  }
+}

@@ -1,0 +1,97 @@
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// Attaches CSI volumes to the nodes whose pods use them, and detaches them afterward. It creates
+/// and deletes VolumeAttachments, on which a driver's external-attacher acts.
+///
+/// All attachments of a volume are planned under one key, so that two nodes cannot get a
+/// ReadWriteOnce volume at the same time. `NodeAttachment` has the states of one attachment.
+public struct AttachDetach: Reconciler {
+  public let name = "attachdetach"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.csiDriver), .objects(.event), .objects(.node), .objects(.persistentVolume),
+    .objects(.persistentVolumeClaim), .objects(.pod), .objects(.volumeAttachment), .nodes,
+  ]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let object = new ?? old else { return [] }
+    var related = [old, new].compactMap(\.self)
+    switch object.key {
+    case .object(let key) where key.kind == .pod:
+      if old?.pod?.node == new?.pod?.node, old?.pod?.hasEnded == new?.pod?.hasEnded { return [] }
+    case .object(let key) where key.kind == .node:
+      if old.map(PodGarbage.isOutOfService) == new.map(PodGarbage.isOutOfService) { return [] }
+      related = Array(view.entries(ofNode: key.name) + view.pods(onNode: key.name))
+    case .object(let key) where key.kind == .csiDriver:
+      related = view.objects(.persistentVolume).filter {
+        CoreV1.PersistentVolume($0).spec.csi?.driver == key.name
+      }
+    case .object(let key) where key.kind == .event:
+      // Events expire, and a pod that still waits must still show the reason.
+      related = new == nil ? old?.subject(in: view).map { [$0] } ?? [] : []
+    case .actualNode(let node): related = old == nil ? Array(view.pods(onNode: node)) : []
+    case .actualVolume(let node, let name):
+      related = view[.desiredVolume(node: node, name: name)].map { [$0] } ?? []
+    default: break
+    }
+    var keys = related.flatMap { Self.volumes(of: $0, in: view) }.map(Self.key)
+    if case .desiredVolume(let node, _) = object.key, object.orderedCSIVolume != nil {
+      keys.append(.object(ObjectKey(.node, name: node)))
+    }
+    return keys
+  }
+
+  /// No PersistentVolume can have this key, because the name contains a slash.
+  private static func key(_ volume: CSIVolumeID) -> WorkKey {
+    .object(ObjectKey(.persistentVolume, name: volume.uniqueName))
+  }
+
+  /// Returns the CSI volumes that an object refers to.
+  private static func volumes(of object: StoredObject, in view: ClusterView) -> [CSIVolumeID] {
+    var sources: [StoredObject?] = [object]
+    switch object.objectKey?.kind {
+    case Kind.pod?:
+      sources = object.claimKeys.compactMap { VolumeClaim(view[$0]) }.map { view[$0.volumeKey] }
+    case Kind.persistentVolumeClaim?: sources = [VolumeClaim(object).flatMap { view[$0.volumeKey] }]
+    case Kind.volumeAttachment?:
+      let spec = StorageV1.VolumeAttachment(object).spec
+      sources = [
+        view[.desiredVolume(node: spec.nodeName, name: object.meta.name)],
+        view[ObjectKey(.persistentVolume, name: spec.source.persistentVolumeName ?? "")],
+      ]
+    default: break
+    }
+    return sources.compactMap { source in
+      if case .desiredVolume? = source?.key { return source?.orderedCSIVolume }
+      return PersistentVolume(source).flatMap { CSIVolumeID($0.spec) }
+    }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.object(let key)) = key else { return .nothing }
+    if key.kind == .node { return view[key].map { status(of: $0, in: view) } ?? .nothing }
+    guard let id = CSIVolumeID(uniqueName: key.name) else { return .nothing }
+    return VolumeAttachments(of: id, in: view, now: context.now).plan
+  }
+
+  /// Lists a node's volumes in its status, which tools read before they remove a node.
+  private func status(of node: StoredObject, in view: ClusterView) -> Plan {
+    var updated = CoreV1.Node(node)
+    (updated.status.volumesInUse, updated.status.volumesAttached) = ([], [])
+    for entry in view.entries(ofNode: node.meta.name) {
+      guard let phase = NodeAttachment.Phase(entry), let name = entry.orderedCSIVolume?.uniqueName,
+        entry.json[NodeAttachment.attachesField] == true
+      else { continue }
+      if phase == .inUse || phase == .releasing { updated.status.volumesInUse.append(name) }
+      if phase != .attaching {
+        updated.status.volumesAttached.append(.init { ($0.name, $0.devicePath) = (name, "") })
+      }
+    }
+    return node.isSame(as: updated.json)
+      ? .nothing : Plan([Step([.updateStatus(from: node, to: updated.json)])])
+  }
+}

@@ -1,0 +1,160 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// One CSI volume on one node. The node's order for the volume records the phase:
+///
+///     no order --> attaching --> in use <--> releasing --> detaching --> no order
+///                      \---------------------------------------^
+///
+/// A volume is detached only after the node has confirmed that it is unmounted, or after an
+/// administrator has deleted the Node or marked it as out of service. No timeout forces a detach.
+struct NodeAttachment {
+  let node: String
+  let users: [User]
+  let phase: Phase?
+  private let id: CSIVolumeID
+  private let name: String
+  private let operation: VolumeOperation
+  /// Whether the driver has an attach step.
+  private let attaches: Bool
+  private let view: ClusterView
+
+  /// The field of an order that stores `attaches`, so that it outlasts the CSIDriver object.
+  static let attachesField = "attaches"
+
+  enum Phase: String {
+    case attaching, inUse, releasing, detaching
+
+    init?(_ order: StoredObject?) {
+      self.init(rawValue: order?.json["phase"]?.string ?? "")
+    }
+  }
+
+  /// A pod on the node that needs the volume.
+  struct User {
+    let pod: StoredObject
+    let claim: VolumeClaim
+    let volume: PersistentVolume
+
+    /// The volume's new size, if the external-resizer has left the rest of a resize to the nodes.
+    var expandedBytes: Int64? {
+      claim.status.conditions["FileSystemResizePending"] != nil
+        && volume.capacity > claim.status.capacity["storage"] ?? .zero ? volume.capacity.value : nil
+    }
+  }
+
+  init(of id: CSIVolumeID, to node: String, users: [User], in view: ClusterView) {
+    (self.id, self.node, self.users, self.view) = (id, node, users, view)
+    name = id.attachmentName(node: node)
+    operation = VolumeOperation(node: node, name: name, view: view)
+    phase = Phase(operation.entry)
+    let driver = view[ObjectKey(.csiDriver, name: id.driver)].map { StorageV1.CSIDriver($0).spec }
+    let required = driver?.attachRequired ?? true
+    // A pod can be created before the CSIDriver that says that no attach step is needed.
+    let recorded = phase == .attaching ? nil : operation.entry?.json[Self.attachesField]?.bool
+    attaches = recorded ?? required
+  }
+
+  private var attachmentKey: ObjectKey { ObjectKey(.volumeAttachment, name: name) }
+  private var attachment: StoredObject? { view[attachmentKey] }
+  private var status: StorageV1.VolumeAttachmentStatus? {
+    attachment.map { StorageV1.VolumeAttachment($0).status }
+  }
+
+  /// Whether the volume must not be attached to another node at the same time.
+  var isExclusive: Bool {
+    attaches
+      && users.contains { user in
+        !user.volume.spec.accessModes.contains { $0 == "ReadWriteMany" || $0 == "ReadOnlyMany" }
+      }
+  }
+
+  var hasCompletedOrder: Bool {
+    if case .ready? = operation.outcome { true } else { false }
+  }
+
+  var nextStep: Step? {
+    guard let user = users.first, phase != .detaching else { return stepTowardDetached }
+    guard attaches else { return useStep(for: user) }
+    guard let attachment else {
+      let creation = Intent.create(.volumeAttachment, newAttachment(of: user.volume))
+      return Step((phase == nil ? [intent(.attaching, .release)] : []) + [creation])
+    }
+    guard status?.attached == true, !attachment.meta.isBeingDeleted else {
+      return phase == nil ? Step([intent(.attaching, .release)]) : nil
+    }
+    var step = useStep(for: user)
+    step?.guards.append(.unchanged(attachment))
+    if phase == .attaching {
+      step?.event = EventNote(
+        regarding: user.pod, reason: "SuccessfulAttachVolume",
+        message: "AttachVolume.Attach succeeded for volume \"\(user.volume.name)\"")
+    }
+    return step
+  }
+
+  private var stepTowardDetached: Step? {
+    switch phase {
+    case nil: return nil
+    case .inUse: return Step([intent(.releasing, .release)])
+    case .attaching: return Step([intent(.detaching, .release)])
+    case .releasing:
+      if operation.outcome == .deleted { return Step([intent(.detaching, .release)]) }
+      let key = ObjectKey(.node, name: node)
+      guard view[key].map(PodGarbage.isOutOfService) ?? !view.isUnreadable(.object(key)) else {
+        return nil
+      }
+      return Step([intent(.detaching, .release)], guards: [.asSeen(key, in: view)])
+    case .detaching:
+      guard let attachment else {
+        return Step(operation.withdrawal, guards: [.absent(.object(attachmentKey))])
+      }
+      return attachment.meta.isBeingDeleted ? nil : Step([.delete(attachment, DeleteOptions())])
+    }
+  }
+
+  /// Returns the write that lets the node mount the volume; nil if the order is up to date.
+  private func useStep(for user: User) -> Step? {
+    let order = VolumeOrder.use(
+      .init(
+        accessMode: user.volume.spec.accessModes.first ?? "",
+        publishContext: status?.attachmentMetadata.dictionary ?? [:],
+        expandedBytes: user.expandedBytes))
+    return order == operation.order ? nil : Step([intent(.inUse, order)])
+  }
+
+  private func intent(_ phase: Phase, _ order: VolumeOrder) -> Intent {
+    var value = order.json
+    value["volume"] = .string(id.uniqueName)
+    value["phase"] = .string(phase.rawValue)
+    value[Self.attachesField] = .bool(attaches)
+    return .put(operation.orderKey, value, from: operation.entry)
+  }
+
+  private func newAttachment(of volume: PersistentVolume) -> JSONObject {
+    StorageV1.VolumeAttachment {
+      $0.metadata.name = name
+      ($0.spec.attacher, $0.spec.nodeName) = (id.driver, node)
+      $0.spec.source.persistentVolumeName = volume.name
+    }.json
+  }
+
+  // MARK: - Events
+
+  /// The events for errors that the driver or the node has reported.
+  var failures: [EventNote] {
+    if let error = status?.attachError?.message ?? status?.detachError?.message {
+      let verb = status?.attachError == nil ? "DetachVolume.Detach" : "AttachVolume.Attach"
+      return warnings("FailedAttachVolume") { "\(verb) failed for volume \"\($0)\" : \(error)" }
+    }
+    guard phase == .inUse, case .failed(let cause)? = operation.outcome else { return [] }
+    return users.prefix(1).map { .warning($0.claim.object, "VolumeResizeFailed", cause) }
+  }
+
+  /// Returns a warning for each waiting pod. `message` receives the PersistentVolume's name.
+  func warnings(_ reason: String, _ message: (String) -> String) -> [EventNote] {
+    users.map { .warning($0.pod, reason, message($0.volume.name)) }
+  }
+}

@@ -1,0 +1,85 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The attachments of one CSI volume to all nodes, and the next write for them.
+struct VolumeAttachments {
+  private let id: CSIVolumeID
+  private let view: ClusterView
+  private let now: WallTime
+  private let volumes: [PersistentVolume]
+  /// One for each node that has the volume or needs it, in the order of the nodes' names.
+  private let nodes: [NodeAttachment]
+
+  init(of id: CSIVolumeID, in view: ClusterView, now: WallTime) {
+    (self.id, self.view, self.now) = (id, view, now)
+    let members = view.members(of: .csiVolume(id))
+    volumes = members.compactMap(PersistentVolume.init)
+    var users: [String: [NodeAttachment.User]] = [:]
+    for case .desiredVolume(let node, _) in members.map(\.key) { users[node] = [] }
+    for volume in volumes {
+      guard let claim = volume.claim(in: view), claim.volumeName == volume.name else { continue }
+      for pod in view.members(of: .users(ofClaim: claim.key)) {
+        guard let facts = pod.pod, !facts.hasEnded, view[.actualNode(facts.node)] != nil,
+          view[ObjectKey(.node, name: facts.node)] != nil
+        else { continue }
+        users[facts.node, default: []].append(.init(pod: pod, claim: claim, volume: volume))
+      }
+    }
+    nodes = users.sorted { $0.key < $1.key }.map {
+      NodeAttachment(of: id, to: $0.key, users: $0.value, in: view)
+    }
+  }
+
+  var plan: Plan {
+    let holders = holders
+    var steps: [Step] = []
+    var notes: [EventNote] = []
+    var claimant: String?
+    for node in nodes {
+      if node.phase == nil, node.isExclusive {
+        if let other = holders.first(where: { $0 != node.node }) ?? claimant {
+          notes += node.warnings("FailedAttachVolume") { conflict(over: $0, with: other) }
+          continue
+        }
+        claimant = node.node
+      }
+      if let step = node.nextStep { steps.append(step) } else { notes += node.failures }
+    }
+    guard steps.isEmpty else { return Plan(steps, order: .independent) }
+    return finishedResize.map { Plan([$0]) } ?? .telling(notes, in: view)
+  }
+
+  /// The nodes to which the volume may be attached. Another controller may have attached it.
+  private var holders: [String] {
+    let attachments = volumes.flatMap { view.members(of: .attachments(ofVolume: $0.name)) }
+    return nodes.filter { $0.phase != nil }.map(\.node)
+      + attachments.map { StorageV1.VolumeAttachment($0).spec.nodeName }
+  }
+
+  private func conflict(over volume: String, with node: String) -> String {
+    let remedy =
+      view[.heartbeat(node)] == nil
+      ? "; that node is not responding: after you have powered it off, run 'kubectl taint node "
+        + "\(node) node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'" : ""
+    return "Multi-Attach error for volume \"\(volume)\" Volume is already exclusively attached to "
+      + "node \(node) and can't be attached to another" + remedy
+  }
+
+  /// The write that completes a resize, once every node that uses the volume has expanded it.
+  private var finishedResize: Step? {
+    let using = nodes.filter { $0.phase == .inUse }
+    guard let user = using.first?.users.first, user.expandedBytes != nil,
+      using.allSatisfy(\.hasCompletedOrder)
+    else { return nil }
+    let text =
+      "MountVolume.NodeExpandVolume succeeded for volume \"\(user.volume.name)\" "
+      + using.map(\.node).joined(separator: ", ")
+    return Step(
+      [user.claim.resizeStatus(capacity: user.volume.capacity, at: now)],
+      guards: [.unchanged(user.volume.object)],
+      event: EventNote(
+        regarding: user.claim.object, reason: "FileSystemResizeSuccessful", message: text))
+  }
+}
