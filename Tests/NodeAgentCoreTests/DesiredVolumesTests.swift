@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Orders for local volumes` {
+@Suite struct `Orders for volumes` {
   private let now = Instant(nanoseconds: 1000)
 
   @Test func `a new order waits for the one under way, whose answer is dropped`() {
@@ -18,6 +18,19 @@ import Testing
     #expect(orders.finish("v", with: .deleted, now: now) == 2)
     orders.take(.delete, for: "v", revision: 2, now: now)
     #expect(orders.nextDue == nil)
+  }
+
+  @Test func `a staged volume without an order is released, and nothing is reported`() {
+    var orders = DesiredVolumes()
+    orders.staged = ["left"]
+    orders.take(
+      .use(.init(accessMode: "", publishContext: [:])), for: "used", revision: 1, now: now)
+    for name in orders.names { orders.withdraw(name, now: now) }
+    #expect(orders.usable.isEmpty)
+    #expect(orders.begin(now: now).map(\.order) == [.release, .release])
+    #expect(orders.finish("left", with: .deleted, now: now) == nil)
+    #expect(orders.finish("used", with: .awaitsRestart, now: now) == nil)
+    #expect(orders.names == ["used"])
   }
 
   @Test func `a ready volume is checked again, and a new failure is retried soon`() throws {
@@ -47,7 +60,7 @@ import Testing
       #expect(orders.nextDue ?? now > now)
       orders.podsChanged(now: now)
       #expect((orders.nextDue == now) == isAtOnce)
-      orders.withdraw("v")
+      orders.withdraw("v", now: now)
       #expect(orders.nextDue == nil)
     }
   }

@@ -174,7 +174,6 @@ int clinux_seccomp_filter(int pid, uint8_t *filter) {
 static int clone_mount(const char *path, struct mount_attr attributes) {
   int tree = syscall(SYS_open_tree, AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
   if (tree < 0) return -errno;
-  attributes.attr_set |= MOUNT_ATTR_RDONLY;
   attributes.propagation = MS_PRIVATE;
   if (syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes) == 0) {
     return tree;
@@ -184,10 +183,13 @@ static int clone_mount(const char *path, struct mount_attr attributes) {
   return -error;
 }
 
-int clinux_read_only_view(const char *path) { return clone_mount(path, (struct mount_attr){0}); }
+int clinux_read_only_view(const char *path) {
+  return clone_mount(path, (struct mount_attr){.attr_set = MOUNT_ATTR_RDONLY});
+}
 
-int clinux_bind_shifted(const char *source, const char *target, int user_namespace) {
+int clinux_bind_shifted(const char *source, const char *target, int user_namespace, int read_only) {
   struct mount_attr attributes = {.attr_set = MOUNT_ATTR_IDMAP, .userns_fd = user_namespace};
+  if (read_only) attributes.attr_set |= MOUNT_ATTR_RDONLY;
   int tree = clone_mount(source, attributes);
   if (tree < 0) return tree;
   int moved = syscall(SYS_move_mount, tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH);

@@ -10,10 +10,12 @@ extension Mounts {
     FileDescriptor(owning: try check(unsafe clinux_read_only_view(path)))
   }
 
-  /// Binds a folder read-only, so that a user namespace sees the owners that the host sees.
+  /// Binds a file or directory, so that a user namespace sees the owners that the host sees.
   public static func bind(
-    _ source: String, at target: String, shiftedInto userNamespace: borrowing FileDescriptor
+    _ source: String, at target: String, shiftedInto userNamespace: borrowing FileDescriptor,
+    isReadOnly: Bool
   ) throws(Errno) {
-    _ = try check(unsafe clinux_bind_shifted(source, target, userNamespace.rawValue))
+    _ = try check(
+      unsafe clinux_bind_shifted(source, target, userNamespace.rawValue, isReadOnly ? 1 : 0))
   }
 }

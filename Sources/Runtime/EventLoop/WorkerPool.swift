@@ -84,4 +84,37 @@ extension EventLoop {
       submit { unsafe completion.value(value) }
     }
   }
+
+  /// Runs `start` on this loop, and blocks the calling worker until `start` has called its
+  /// argument with the result.
+  public func wait<Value: Sendable>(
+    for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void
+  ) throws(Errno) -> Value {
+    precondition(!isOnLoop, "a loop cannot wait for itself")
+    let slot = try ResultSlot<Value>()
+    submit { start(slot.fill) }
+    return slot.take()
+  }
+}
+
+/// A value that one thread waits for and another thread provides.
+private final class ResultSlot<Value: Sendable>: Sendable {
+  private let value = Guarded<Value?>(nil)
+  private let filled: EventDescriptor
+
+  init() throws(Errno) {
+    filled = try EventDescriptor(blocking: true)
+  }
+
+  func fill(_ result: Value) {
+    value.with { $0 = result }
+    filled.signal()
+  }
+
+  func take() -> Value {
+    while true {
+      if let result = value.with({ $0 }) { return result }
+      filled.take()
+    }
+  }
 }

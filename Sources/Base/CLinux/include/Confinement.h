@@ -35,8 +35,8 @@ int clinux_seccomp_filter(int pid, uint8_t *filter);
 
 // Opens a file through a read-only mount of its own, which is attached nowhere.
 int clinux_read_only_view(const char *path);
-// Binds a folder read-only, with its owners shifted as the user namespace maps them.
-int clinux_bind_shifted(const char *source, const char *target, int user_namespace);
+// Binds a file or directory, with its owners shifted as the user namespace maps them.
+int clinux_bind_shifted(const char *source, const char *target, int user_namespace, int read_only);
 
 struct clinux_device_node {
   int is_block;

@@ -2,9 +2,10 @@ import Base
 import EventLoop
 import HTTP
 import NodeAgentCore
+import Objects
 import Transport
 
-/// Requests pods' tokens and access reviews from the API servers, and writes pods' Events, as
+/// Requests tokens, Secrets and access reviews from the API servers, and writes pods' Events, as
 /// `system:node:NAME`. Use it only on the loop's thread.
 final class APIServerClient {
   /// Called after each request. The status is nil if there was no response.
@@ -35,17 +36,31 @@ final class APIServerClient {
   func token(
     _ request: TokenRequest, completion: @escaping (Result<AccountToken, HostFailure>) -> Void
   ) {
+    fetch(request.call, request.outcome, request.failure, completion: completion)
+  }
+
+  /// Reads the data of a Secret. `completion` never runs within this call.
+  func secret(
+    _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
+  ) {
+    let request = SecretRequest(key)
+    fetch(request.call, request.outcome, request.failure, completion: completion)
+  }
+
+  private func fetch<Value>(
+    _ call: APICall, _ parse: @escaping (Int, Bytes) -> Result<Value, HostFailure>,
+    _ failure: @escaping (String) -> HostFailure,
+    completion: @escaping (Result<Value, HostFailure>) -> Void
+  ) {
     guard let clients else {
-      let failure = request.failure(
-        "no API server is configured; start the node agent with --api-servers")
-      return loop.submitLocally { completion(.failure(failure)) }
+      let reason = "no API server is configured; start the node agent with --api-servers"
+      return loop.submitLocally { completion(.failure(failure(reason))) }
     }
-    send(request.call, by: clients.tokens) { outcome in
+    send(call, by: clients.tokens) { outcome in
       switch outcome {
-      case .success(let response):
-        completion(request.outcome(status: Int(response.status.rawValue), body: response.body))
+      case .success(let response): completion(parse(Int(response.status.rawValue), response.body))
       case .failure(let error):
-        completion(.failure(request.failure("no API server is responding: \(error)")))
+        completion(.failure(failure("no API server is responding: \(error)")))
       }
     }
   }

@@ -1,3 +1,4 @@
+import Base
 import Linux
 import NodeAgentCore
 
@@ -20,5 +21,23 @@ func unless<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) throws(
   } catch {
     guard error == expected else { throw error }
     return nil
+  }
+}
+
+/// Reads one of the node agent's state files. Returns nil if the file does not exist.
+func readStateFile<Value>(
+  _ path: String, _ decode: (Bytes) throws(PodFileError) -> Value
+) throws(HostFailure) -> Value? {
+  let bytes = try trying(to: "read \(path)") { () throws(Errno) -> Bytes? in
+    do throws(Errno) {
+      return try Files.read(path)
+    } catch .notFound, .notFolder {
+      return nil
+    }
+  }
+  do throws(PodFileError) {
+    return try bytes.map(decode)
+  } catch {
+    throw HostFailure(PodDirectoryError.contents(path: path, error).message)
   }
 }

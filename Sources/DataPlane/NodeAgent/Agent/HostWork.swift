@@ -3,6 +3,7 @@ import NodeAgentCore
 /// Takes the steps that make and remove a pod's parts on this host. Each blocks its thread.
 struct HostWork: Sendable {
   let network: PodNetwork
+  var externalVolumes: ExternalVolumes?
 
   func take(_ step: HostStep, in folder: PodDirectory) -> HostStep.Answer {
     do throws(HostFailure) {
@@ -27,9 +28,13 @@ struct HostWork: Sendable {
 
   private func remove(_ part: HostStep.Part, in folder: PodDirectory) throws(HostFailure) {
     switch part {
-    case .containers: try ContainerRemains.remove(folder)
+    case .containers:
+      try ContainerRemains.remove(folder)
+      try DeviceAllocator.release(folder)
     case .network: try network.detach(folder)
-    case .volumes: try VolumeDirectories(folder).remove()
+    case .volumes:
+      try VolumeDirectories(folder).remove()
+      try externalVolumes?.unmount(folder)
     case .sandbox: try PodSandbox(folder).remove()
     }
   }

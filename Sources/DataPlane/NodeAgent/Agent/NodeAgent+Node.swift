@@ -18,6 +18,9 @@ extension NodeAgent {
       case .success(let runtime):
         if configuration.runtime == .containers { facts.runtimeVersion = runtime.version }
       }
+      if configuration.runtime == .containers {
+        facts.hugePages = HugePagePools.counts(try CgroupHome.discover().hierarchy)
+      }
       var report = NodeReport(
         node: configuration.node, address: configuration.address, facts: facts, isolation: isolation
       )
@@ -40,9 +43,24 @@ extension NodeAgent {
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
       report.images = supplier.images.list().map(NodeReport.Image.init)
+      if configuration.runtime == .containers { try describeStorageAndPlugins(in: &report) }
       host.take(.nodeReport(report))
     } catch {
       logger.error("failed to read the host information for the node status", ["error": error])
+    }
+  }
+
+  private func describeStorageAndPlugins(in report: inout NodeReport) throws(Errno) {
+    let space = try Files.space(configuration.folder)
+    report.reservableBytes =
+      SpaceReservation(
+        availableBytes: Int64(clamping: space.availableBytes),
+        totalBytes: Int64(clamping: space.totalBytes)
+      ).bytesMax
+    switch supplier.plugins() {
+    case .success(let plugins): plugins.describe(in: &report)
+    case .failure(let failure):
+      logger.warn("CSI drivers and device plugins cannot register", ["error": failure.message])
     }
   }
 

@@ -3,6 +3,8 @@ public import EventLoop
 import ImageStore
 public import Linux
 import NodeAgentCore
+import Objects
+import Objects
 public import StoreClient
 
 /// Runs one `AgentCore` on a real host: files, folder watches, supervisors, connections.
@@ -109,6 +111,7 @@ public final class NodeAgent {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.folder, error)
     }
+    supplier.onPluginsChange = { [weak self] in self?.reportNode() }
     registration.onChange = { [weak self] in self?.reportNode() }
     supplier.apiServer.onResponse = metrics.countAPIRequest
     host.carryOut { [weak self] in self?.perform($0) }
@@ -150,7 +153,14 @@ public final class NodeAgent {
     // First, so that what the node has is known before a pod is taken.
     reportNode()
     lookout.start()
-    host.take(.start(AgentCore.Inheritance(lease: savedLease(), pods: pods)))
+    var inheritance = AgentCore.Inheritance(lease: savedLease(), pods: pods)
+    do throws(HostFailure) {
+      inheritance.stagedVolumes = Set(
+        try MountRecords(of: NodeDirectory(configuration.folder)).names())
+    } catch {
+      throw .configuration(error.message)
+    }
+    host.take(.start(inheritance))
     try followManifests()
     reports = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
       self?.supplier.images.collectGarbage()
@@ -240,7 +250,14 @@ public final class NodeAgent {
       runtime?.perform(command)
     case .supply(let uid, let command): supplier.perform(command, for: uid)
     case .volume(let name, let order):
-      supplier.perform(order, forVolume: name) { [host] in host.take(.volume(name: name, $0)) }
+      supplier.perform(order, forVolume: name) { [weak self, host] outcome in
+        // The scheduler must see the remaining space before it places the next volume.
+        switch order {
+        case .make, .delete: self?.reportNode()
+        case .keep, .deleteIfEmpty, .use, .release: break
+        }
+        host.take(.volume(name: name, outcome))
+      }
     case .notice(let notice):
       archive.note(notice)
       supplier.apiServer.record(notice)

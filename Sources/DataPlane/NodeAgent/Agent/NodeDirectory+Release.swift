@@ -20,6 +20,7 @@ extension NodeDirectory {
     var remains = Remains()
     do throws(HostFailure) {
       for pod in try pods() { release(pod, from: network, noting: &remains) }
+      try ExternalVolumes.detachAll(of: self)
       for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
       try trying(to: "remove the nftables table for network policies") { () throws(Errno) in

@@ -28,6 +28,8 @@ public struct NodeDirectory: Sendable {
 
   var podsPath: String { path + "/pods" }
   var volumesPath: String { path + "/volumes" }
+  /// Exists only if the node does not use the host's `/var/lib/kubelet`.
+  var kubeletPath: String { path + "/kubelet" }
   /// Holds the lease under which the node's heartbeat stands, for the next start.
   var leasePath: String { path + "/lease" }
   private var runtimePath: String { path + "/runtime" }

@@ -14,7 +14,11 @@ final class PrerequisiteRunner {
   let apiServer: APIServerClient
   private let configuration: AgentConfiguration
   private let loop: EventLoop
-  let work: HostWork
+  private(set) var work: HostWork
+  /// Called when the node's CSI drivers or devices have changed.
+  var onPluginsChange: () -> Void = {}
+  private var startedPlugins: NodePlugins?
+  private let logger: Logger
   private let makers: WorkerPool
   /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
   private let cleaners: WorkerPool
@@ -35,6 +39,7 @@ final class PrerequisiteRunner {
     self.configuration = configuration
     self.loop = loop
     self.deliver = deliver
+    self.logger = logger
     work = HostWork(network: PodNetwork(configuration.network, nodeFolder: configuration.folder))
     makers = try WorkerPool(threads: 8)
     cleaners = try WorkerPool(threads: 4)
@@ -67,6 +72,7 @@ final class PrerequisiteRunner {
 
   func close() {
     repairs?.cancel()
+    startedPlugins?.close()
     images.close()
     apiServer.close()
   }
@@ -81,6 +87,25 @@ final class PrerequisiteRunner {
     return outcome
   }
 
+  /// Returns the plugins, or why the node has none. They are started at the first call that can do
+  /// so, because an agent must also start on a full disk.
+  func plugins() -> Result<NodePlugins, HostFailure> {
+    guard configuration.runtime == .containers else {
+      return .failure(HostFailure("NFS and CSI volumes require a node with --runtime containers"))
+    }
+    return Result { () throws(HostFailure) in
+      if let startedPlugins { return startedPlugins }
+      let plugins = try trying(to: "set up the directory for plugins") { () throws(Errno) in
+        try NodePlugins(
+          NodeDirectory(configuration.folder), apiServer: apiServer, loop: loop,
+          logger: logger.named("plugins"))
+      }
+      plugins.onChange = { [weak self] in self?.onPluginsChange() }
+      (startedPlugins, work.externalVolumes) = (plugins, plugins.volumes)
+      return plugins
+    }
+  }
+
   func perform(_ command: PrerequisiteCommand, for uid: String) {
     let folder = PodDirectory("\(configuration.podsFolder)/\(uid)")
     let answer = { [deliver] event in deliver(uid, event) }
@@ -92,14 +117,35 @@ final class PrerequisiteRunner {
         progress: { answer(.pulling(container: container, request, $0)) },
         completion: { answer(.image(container: container, request, $0)) })
     case .token(let request): apiServer.token(request) { answer(.token(request, $0)) }
+    case .mount(let request):
+      switch plugins() {
+      case .success(let plugins): plugins.mount(request) { answer(.mounted(request, failure: $0)) }
+      case .failure(let failure): answer(.mounted(request, failure: failure))
+      }
+    case .measure(let request): startedPlugins?.measure(request) { answer(.measured(request, $0)) }
+    case .devices(let request):
+      let finish = { answer(.devices(container: request.container, $0)) }
+      guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }
+      switch plugins() {
+      case .success(let plugins): plugins.allocate(request, for: folder, completion: finish)
+      case .failure(let failure): finish(.failure(failure))
+      }
     }
   }
 
   func perform(
     _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
   ) {
-    let volume = LocalVolume(name, of: NodeDirectory(configuration.folder))
-    loop.offload(to: provisioners, { volume.carryOut(order) }, completion: completion)
+    guard order.isForCSI else {
+      let volume = LocalVolume(name, of: NodeDirectory(configuration.folder))
+      return loop.offload(to: provisioners, { volume.carryOut(order) }, completion: completion)
+    }
+    switch plugins() {
+    case .success(let plugins): plugins.carryOut(order, forVolume: name, completion: completion)
+    case .failure where order == .release && configuration.runtime != .containers:
+      completion(.deleted)
+    case .failure(let failure): completion(.failed(failure.message))
+    }
   }
 
   private func take(
@@ -108,11 +154,17 @@ final class PrerequisiteRunner {
     if case .makeSandbox = step, case .failure(let lack) = runtime() {
       return completion(.failed(lack))
     }
-    let pool =
+    var pool =
       switch step {
       case .makeSandbox, .attachNetwork, .writeVolumes: makers
       case .measureStorage, .remove: cleaners
       }
+    if step == .remove(.volumes), MountRecords(of: folder).exists {
+      switch plugins() {
+      case .success(let plugins): pool = plugins.workers
+      case .failure(let failure): return completion(.failed(failure))
+      }
+    }
     if pool === makers { warmer.warm() }
     loop.offload(
       to: pool, { [work] in work.take(step, in: folder) },

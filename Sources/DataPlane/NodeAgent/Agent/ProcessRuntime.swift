@@ -44,10 +44,7 @@ final class ProcessRuntime {
     self.logger = logger
     self.deliver = deliver
     reserve = DiskReserve(path: configuration.folder + "/reserve", logger: logger)
-    if configuration.runtime == .containers {
-      reserve.hold()
-      KubeletDirectory.create(logger: logger)
-    }
+    if configuration.runtime == .containers { reserve.hold() }
     logs = NodeLogs(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)

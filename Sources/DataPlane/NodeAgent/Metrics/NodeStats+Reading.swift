@@ -57,8 +57,10 @@ extension VolumeStats {
 
   fileprivate init(_ space: FileSystemSpace) {
     self.init(
-      bytes: (Int64(clamping: space.totalBytes), Int64(clamping: space.availableBytes)),
-      inodes: (Int64(clamping: space.totalInodes), Int64(clamping: space.freeInodes)))
+      bytes: Amounts(
+        total: Int64(clamping: space.totalBytes), free: Int64(clamping: space.availableBytes)),
+      inodes: Amounts(
+        total: Int64(clamping: space.totalInodes), free: Int64(clamping: space.freeInodes)))
   }
 }
 

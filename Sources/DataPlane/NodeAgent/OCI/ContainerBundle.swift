@@ -46,6 +46,9 @@ struct ContainerBundle: Sendable {
     plan.accounts = ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
     plan.volumes = mounts
+    plan.devices = try
+      (oci.edits.deviceNodes + VolumeDirectories(folder).deviceNodes(oci.blockDevices))
+      .map(ContainerHost.Device.init)
     plan.imageMounts = try root.makeVolumes(plan.imageVolumes, users: sandbox.users)
     let process = try plan.process()
     let configuration = plan.configuration(

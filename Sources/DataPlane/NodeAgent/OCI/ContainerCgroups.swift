@@ -56,6 +56,11 @@ struct ContainerCgroups: Sendable {
     try trying(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting) }
   }
 
+  /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
+  func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
+    try HugePagePools.limit(group: path(container: container), to: limits, in: home.hierarchy)
+  }
+
   /// Changes the pod's group and those of its running containers, so that at no moment a container
   /// is allowed more than its pod.
   func resize(

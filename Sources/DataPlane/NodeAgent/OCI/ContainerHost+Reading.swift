@@ -53,3 +53,19 @@ extension ContainerHost {
     return found
   }
 }
+
+extension ContainerHost.Device {
+  /// Reads the host's file of a device that a container gets.
+  init(_ wanted: ContainerEdits.DeviceNode) throws(HostFailure) {
+    let path = try trying(to: "find the device \(wanted.hostPath)") { () throws(Errno) in
+      let file = try Files.locate(wanted.hostPath, in: Files.open("/", [.read, .folder]), .asRoot)
+      defer { extendLifetime(file) }
+      return try Files.linkTarget(file.procPath)
+    }
+    guard let node = DeviceNode(at: path) else { throw HostFailure("\(path) is not a device") }
+    self.init(
+      path: wanted.path, isBlock: node.isBlock, number: (node.major, node.minor),
+      mode: wanted.mode ?? node.mode, owner: (wanted.user ?? node.user, wanted.group ?? node.group),
+      permissions: wanted.permissions)
+  }
+}

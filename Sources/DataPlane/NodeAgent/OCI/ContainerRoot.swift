@@ -135,7 +135,7 @@ struct ContainerRoot {
     for layer in layers {
       let target = "\(bundle)/layers/\(shifted.count)"
       try Files.makeFolders(target)
-      try Mounts.bind(layer, at: target, shiftedInto: namespace)
+      try Mounts.bind(layer, at: target, shiftedInto: namespace, isReadOnly: true)
       shifted.append(target)
     }
     return shifted

@@ -51,6 +51,7 @@ struct LocalVolume {
         if order == .deleteIfEmpty, try hasFiles() { return .deleted }
         try remove()
         return .deleted
+      case .use, .release: return .failed("\(name) is not a CSI volume")
       }
     } catch {
       return .failed(error.message)

@@ -11,11 +11,16 @@ struct MountSources {
   let volumes: String
   /// The folder in which this container's subPaths are bound.
   let pins: String
+  let users: Sandbox.UserNamespace?
+  let kubelet: KubeletDirectory
 
   func prepare(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
     try trying(to: "remove \(pins)") { () throws(Errno) in try Mounts.removeTree(pins) }
     let binds = try mounts.enumerated().map { index, mount throws(HostFailure) in
-      let source = try source(of: mount, pin: "\(pins)/\(index)")
+      var source = try source(of: mount, pin: "\(pins)/\(index)")
+      if let users, try hostPath(of: mount) != nil {
+        source = try shift(source, of: mount, into: users, at: "\(pins)/\(index)-shifted")
+      }
       var bind = BindMount(source: source, target: mount.target, access: mount.access)
       bind.propagation = mount.propagation
       return bind
@@ -36,6 +41,7 @@ struct MountSources {
     if host == nil {
       try mount.propagation.enable(at: root)
     } else {
+      if mount.propagation != .isolated, kubelet.contains(hostPath: root) { try kubelet.share() }
       try mount.propagation.require(at: root)
     }
     if mount.subPath.isEmpty { return root }
@@ -43,12 +49,7 @@ struct MountSources {
       let found = try Self.locate(mount.subPath, in: root)
       // The copies of other pods' mounts would keep them from being removed.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
-      try Files.makeFolders(pins, mode: 0o711)
-      if try found.status().kind == .folder {
-        try Files.makeFolder(pin)
-      } else {
-        try Files.open(pin, [.write, .create]).close()
-      }
+      try makePin(pin, isFolder: found.status().kind == .folder)
       try Mounts.mount(found.procPath, at: pin, [.bind, .recursive])
       try found.close()
       return pin
@@ -61,6 +62,36 @@ struct MountSources {
       throw HostFailure(
         "failed to prepare subPath \"\(mount.subPath)\" for volumeMount \"\(mount.volume)\": "
           + reason)
+    }
+  }
+
+  private func makePin(_ pin: String, isFolder: Bool) throws(Errno) {
+    try Files.makeFolders(pins, mode: 0o711)
+    if isFolder {
+      try Files.makeFolder(pin)
+    } else {
+      try Files.open(pin, [.write, .create]).close()
+    }
+  }
+
+  /// Returns an ID-mapped mount of a path of the host. Without it, all files would belong to
+  /// `nobody` in the pod's user namespace.
+  private func shift(
+    _ source: String, of mount: VolumeMount, into users: Sandbox.UserNamespace, at pin: String
+  ) throws(HostFailure) -> String {
+    guard mount.propagation == .isolated else {
+      throw HostFailure(
+        "volume \"\(mount.volume)\": mountPropagation is not supported when hostUsers is false")
+    }
+    do throws(Errno) {
+      try makePin(pin, isFolder: Files.status(source).kind == .folder)
+      try Mounts.bind(
+        source, at: pin, shiftedInto: Files.open(users.path, .read), isReadOnly: false)
+      return pin
+    } catch {
+      let reason =
+        error == .invalid ? "its file system does not support ID-mapped mounts" : "\(error)"
+      throw HostFailure("cannot mount volume \"\(mount.volume)\" with hostUsers: false: \(reason)")
     }
   }
 

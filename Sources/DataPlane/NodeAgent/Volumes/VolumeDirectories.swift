@@ -4,6 +4,7 @@ import NodeAgentCore
 /// A pod's volumes on its node. Every call blocks, and may be cut short and repeated.
 ///
 ///     volumes/<name>                     a folder, a tmpfs, or a link to a path of the host
+///     volumes/.mounts/<name>             the mount of a `LocalFileSystem`, or an image's overlay
 ///     volumes/.subpaths/<container>/<n>  the subPath of the container's mount n, bound here
 struct VolumeDirectories: Sendable {
   private let pod: PodDirectory
@@ -26,7 +27,7 @@ struct VolumeDirectories: Sendable {
     }
     for volume in contents.volumes {
       do throws(HostFailure) {
-        try ensure(volume.backing, at: "\(path)/\(volume.name)", owners)
+        try ensure(volume.backing, named: volume.name, owners, group: contents.group)
       } catch {
         throw HostFailure(VolumeContents.failure(of: volume.name, error.message))
       }
@@ -34,24 +35,64 @@ struct VolumeDirectories: Sendable {
   }
 
   private func ensure(
-    _ backing: VolumeContents.Backing, at place: String, _ owners: VolumeOwners
+    _ backing: VolumeContents.Backing, named name: String, _ owners: VolumeOwners, group: UInt32?
   ) throws(HostFailure) {
+    let place = "\(path)/\(name)"
     switch backing {
     case .disk: try ensureFolder(at: place, owners)
     case .memory(let bytesMax): try ensureMemory(at: place, bytesMax: bytesMax, owners)
-    case .host(let host):
-      func link() throws(HostFailure) {
-        try HostVolume(host).ensure(linkedAt: place, group: owners.sharedGroup)
-      }
-      guard let local = LocalVolume(serving: host.path, of: NodeDirectory(holding: pod)) else {
-        return try link()
-      }
-      try local.lend(link)
+    case .hugePages(let pageBytes, let bytesMax):
+      try ensureHugePages(at: place, pageBytes: pageBytes, bytesMax: bytesMax, owners)
+    case .host(let host): try ensure(host, named: name, group: group)
+    case .image(let layers):
+      if Mounts.isMountPoint(place) { return }
+      let overlay = "\(path)/.mounts/\(name)"
+      try trying(to: "remove \(overlay)") { () throws(Errno) in try Mounts.removeTree(overlay) }
+      try ContainerRoot(path: place, bundle: overlay).mount(layers: layers, users: owners.users)
+    case .external: break
     case .files(let files):
       try ensureMemory(at: place, bytesMax: nil, owners)
       try trying(to: "write the files of \(place)") { () throws(Errno) in
         try ProjectedDirectory(path: place, owners: owners).ensure(files)
       }
+    }
+  }
+
+  private func ensure(_ given: HostPath, named name: String, group: UInt32?) throws(HostFailure) {
+    let node = NodeDirectory(holding: pod)
+    var host = given
+    host.path = KubeletDirectory(of: node).onHost(host.path)
+    if let local = LocalVolume(serving: host.path, of: node) {
+      guard host.fileSystem?.options.isEmpty != false else {
+        throw HostFailure(
+          "mountOptions are not supported for a volume that Keelson has provisioned")
+      }
+      return try local.lend { () throws(HostFailure) in try link([name], to: host, group: group) }
+    }
+    if let fileSystem = LocalFileSystem(host) {
+      host.path = "\(node.resolved.podsPath)/\(pod.uid)/volumes/.mounts/\(name)"
+      try fileSystem.mount(at: host.path)
+    }
+    try link([name], to: host, group: group)
+  }
+
+  /// Makes volumes refer to a path of the host. The group is not shifted for a user namespace,
+  /// because such a pod gets an ID-mapped mount.
+  func link(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
+    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o700)
+    }
+    for name in names { try HostVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
+  }
+
+  private func ensureHugePages(
+    at place: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwners
+  ) throws(HostFailure) {
+    if Mounts.isMountPoint(place) { return }
+    let size = bytesMax.map { ",size=\($0)" } ?? ""
+    let options = "pagesize=\(pageBytes),mode=1777,uid=\(owners.root),gid=\(owners.group)\(size)"
+    try trying(to: "mount a hugetlbfs at \(place)") { () throws(Errno) in
+      try Files.makeFolders(place)
+      try Mounts.mount("hugetlbfs", at: place, type: "hugetlbfs", options: options)
     }
   }
 
@@ -114,8 +155,23 @@ struct VolumeDirectories: Sendable {
 
   /// Finds the sources of a container's mounts. Call it before each start of the container, since
   /// a subPath may lead to another file by then.
-  func bind(_ mounts: [VolumeMount], container: String) throws(HostFailure) -> [BindMount] {
-    try MountSources(volumes: path, pins: "\(path)/.subpaths/\(container)").prepare(mounts)
+  func bind(_ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil)
+    throws(HostFailure) -> [BindMount]
+  {
+    try MountSources(
+      volumes: path, pins: "\(path)/.subpaths/\(container)", users: users,
+      kubelet: KubeletDirectory(of: NodeDirectory(holding: pod))
+    ).prepare(mounts)
+  }
+
+  /// Returns the device files for a container's block volumes.
+  func deviceNodes(_ volumes: [VolumeMount]) -> [ContainerEdits.DeviceNode] {
+    let directory = "\(NodeDirectory(holding: pod).resolved.podsPath)/\(pod.uid)/volumes"
+    return volumes.map {
+      ContainerEdits.DeviceNode(
+        path: $0.target, hostPath: "\(directory)/\($0.volume)",
+        permissions: $0.access == .writable ? "rwm" : "r")
+    }
   }
 
   /// The message with which the pod is to be evicted; nil while it is within its limits.
@@ -135,6 +191,7 @@ struct VolumeDirectories: Sendable {
     try trying(to: "unmount the volumes in \(path)") { () throws(Errno) in
       try Mounts.removeTree(path + "/.subpaths")
       for name in try Files.list(path) { try Mounts.detach("\(path)/\(name)") }
+      try Mounts.removeTree(path + "/.mounts")
     }
   }
 

@@ -9,14 +9,13 @@ struct VolumeImage {
 
   /// To check and copy a large volume takes long.
   private static let patience = Duration.seconds(3600)
-  private static let packages = ["mount": "mount", "losetup": "mount"]
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
 
   /// Says why this host cannot make images; nil where it may be able to.
   static var obstacle: String? {
     do throws(HostFailure) {
-      _ = try (program("mke2fs"), program("mount"))
+      _ = try (HostProgram("mke2fs"), HostProgram("mount"))
       return nil
     } catch {
       return error.message
@@ -157,24 +156,12 @@ struct VolumeImage {
 
   @discardableResult
   private static func run(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
-    let run = try attempt(name, arguments)
-    guard run.hasSucceeded else { throw HostFailure("\(name) failed: \(run.complaint)") }
-    return run.output.text
+    try HostProgram(name).run(arguments, timeout: patience)
   }
 
   private static func attempt(
     _ name: String, _ arguments: [String]
   ) throws(HostFailure) -> ProgramRun {
-    try ProgramRun(
-      ProcessSpecification(program(name), arguments), input: Bytes(), patience: patience)
-  }
-
-  private static func program(_ name: String) throws(HostFailure) -> String {
-    guard let path = Process.find(name, path: ProgramRun.searchPath) else {
-      throw HostFailure(
-        "\(name) is not installed on the node: install the \(packages[name] ?? "e2fsprogs") "
-          + "package")
-    }
-    return path
+    try HostProgram(name).attempt(arguments, timeout: patience)
   }
 }

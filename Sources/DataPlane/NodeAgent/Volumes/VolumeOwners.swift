@@ -7,6 +7,7 @@ struct VolumeOwners {
   let root: UInt32
   /// The pod's `fsGroup`.
   let sharedGroup: UInt32?
+  var users: Sandbox.UserNamespace?
 
   /// Files that are made in a folder with this bit get the folder's group.
   static let inheritsGroup: UInt32 = 0o2000
@@ -37,7 +38,7 @@ extension VolumeOwners {
           + "but the pod uses \(highest)")
     }
     let root = users?.firstHostID ?? 0
-    self.root = root
+    (self.root, self.users) = (root, users)
     sharedGroup = contents.group.map { root + $0 }
   }
 }

@@ -12,7 +12,10 @@ extension AgentCore {
     }
     node = report
     node?.transitions = transitions
-    room = report.json.object.map(NodeFacts.init)
+    // A pod waits for its devices, so that it does not fail while a device plugin restarts.
+    var withoutDevices = report
+    withoutDevices.devices = [:]
+    room = withoutDevices.json.object.map(NodeFacts.init)
     reportNode(&turn)
   }
 

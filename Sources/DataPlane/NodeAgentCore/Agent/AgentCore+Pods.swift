@@ -85,7 +85,10 @@ extension AgentCore {
     if case .host(.failed(let failure)) = event {
       turn.note("failed to set up or clean up a pod", [["pod", uid], ["error", failure.message]])
     }
-    if event == .host(.done) { volumes.podsChanged(now: turn.now) }
+    switch event {
+    case .host(.done), .mounted: volumes.podsChanged(now: turn.now)
+    case .host, .pulling, .image, .token, .measured, .devices: break
+    }
     withSupplies(of: uid, &turn) { pod, look in pod.supplies.take(event, &look) }
     plan(uid, &turn)
   }
@@ -125,7 +128,8 @@ extension AgentCore {
     if pods[uid]?.isStarting == false { starts.leave(uid) }
     let node = AgentPod.Surroundings(
       planner: planner, reading: reading, rejection: rejection, hasStore: session.isMarked,
-      isStranded: firstContact == .overdue, holdsBack: starts.holdsBack(uid))
+      isStranded: firstContact == .overdue, holdsBack: starts.holdsBack(uid),
+      usableVolumes: volumes.usable)
     var effects: [PodPlanner.Effect] = []
     withSupplies(of: uid, &turn) { pod, look in effects = pod.plan(in: node, &look) }
     for effect in effects {
@@ -144,7 +148,7 @@ extension AgentCore {
       // The pod's supplies are seeing to it.
       case .prepare: break
       case .tearDown:
-        withSupplies(of: uid, &turn) { pod, look in pod.supplies.host.remove(&look) }
+        withSupplies(of: uid, &turn) { pod, look in pod.supplies.remove(&look) }
       case .wake(let due): wake(uid, at: due)
       case .forget:
         // Wanted again meanwhile: what is being kept plans.

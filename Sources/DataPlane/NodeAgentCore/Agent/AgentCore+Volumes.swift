@@ -3,7 +3,7 @@ import EtcdAPI
 import JSON
 import Objects
 
-/// Passes the orders for local volumes from the store to the host, and the outcomes back.
+/// Passes the orders for volumes from the store to the host, and the outcomes back.
 extension AgentCore {
   /// Takes all keys of the node, as they were at one revision.
   mutating func listedVolumes(_ found: [KeyValue], _ turn: inout Turn) {
@@ -20,12 +20,33 @@ extension AgentCore {
   mutating func orderVolume(_ name: String, _ entry: KeyValue?, _ turn: inout Turn) {
     if let entry {
       if let order = Self.order(in: entry.value) {
-        return volumes.take(order, for: name, revision: entry.modRevision, now: turn.now)
+        volumes.take(order, for: name, revision: entry.modRevision, now: turn.now)
+        guard case .use = order else { return }
+        for uid in users(ofAttachment: name) { plan(uid, &turn) }
+        return
       }
       turn.note("failed to parse the desired state of a volume", [["volume", name]])
     }
-    volumes.withdraw(name)
+    volumes.withdraw(name, now: turn.now)
     reports.want(nil, at: keys.actualVolume(name), by: turn.now)
+  }
+
+  private func users(ofAttachment name: String) -> [String] {
+    podUIDs.filter { uid in
+      pods[uid]?.supplies.mounts.values.contains { $0.request.csi?.attachment == name } == true
+    }
+  }
+
+  /// Starts the orders that are due.
+  mutating func beginVolumeOrders(_ turn: inout Turn) {
+    for (name, order) in volumes.begin(now: turn.now) {
+      // A mount that has been requested could stage the volume again after its release.
+      if order == .release, pods.values.contains(where: { $0.supplies.isMounting(name) }) {
+        take(.awaitsRestart, ofVolume: name, &turn)
+      } else {
+        turn.effects.append(.volume(name: name, order))
+      }
+    }
   }
 
   private static func order(in value: Bytes) -> VolumeOrder? {
@@ -42,6 +63,12 @@ extension AgentCore {
           continue
         }
         turn.effects.append(.notice(remark.notice(of: pod)))
+      }
+    }
+    if case .ready = outcome, volumes.usable[name]?.expandedBytes != nil {
+      for uid in users(ofAttachment: name) {
+        pods[uid]?.supplies.measureMountsAgain()
+        plan(uid, &turn)
       }
     }
     guard let revision = volumes.finish(name, with: outcome, now: turn.now) else { return }

@@ -104,6 +104,8 @@ public struct AgentCore: Core, Sendable {
   public struct Inheritance: Hashable, Sendable {
     public var lease: Int64?
     public var pods: [KeptPod]
+    /// The names of the orders for which a CSI volume may be staged.
+    public var stagedVolumes: Set<String> = []
 
     public init(lease: Int64? = nil, pods: [KeptPod] = []) {
       self.lease = lease
@@ -176,7 +178,7 @@ public struct AgentCore: Core, Sendable {
       advanceShutdown(&turn)
       beginStaticPods(&turn)
       while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
-      turn.effects += volumes.begin(now: turn.now).map(Effect.volume)
+      beginVolumeOrders(&turn)
       writeReports(&turn)
       wake(&turn)
     }
@@ -215,6 +217,7 @@ public struct AgentCore: Core, Sendable {
     for uid in podUIDs { plan(uid, &turn) }
     firstContact = .awaited(until: turn.now + .seconds(configuration.leaseSeconds))
     session.lease = inheritance.lease
+    volumes.staged = inheritance.stagedVolumes
     openSession(&turn)
   }
 

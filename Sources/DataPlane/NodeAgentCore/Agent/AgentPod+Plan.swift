@@ -15,6 +15,8 @@ extension AgentPod {
     let isStranded: Bool
     /// The pod waits in the `StartQueue`. Only its images are fetched meanwhile.
     let holdsBack: Bool
+    /// The orders for the CSI volumes that pods may mount, by name.
+    let usableVolumes: [String: VolumeOrder.Use]
   }
 
   mutating func plan(in node: Surroundings, _ turn: inout PrerequisiteStep) -> [PodPlanner.Effect] {
@@ -22,6 +24,7 @@ extension AgentPod {
       node.isStranded && sources == nil && record?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true
     if let setup = pod?.setup, needsGround, !node.holdsBack {
+      supplies.mount(setup.volumes.externalMounts, orders: node.usableVolumes, &turn)
       supplies.advance(setup, sources: usableSources, orders: orders, reading: node.reading, &turn)
     }
     var view = view
@@ -33,6 +36,9 @@ extension AgentPod {
       if isToRun, needsGround { fetchImages(of: setup, due: due, &turn) }
       if let ground = view.ground {
         for recipe in setup.recipes where due[recipe.name] != nil {
+          if let request = setup.deviceRequest(of: recipe), let attempt = due[recipe.name] {
+            supplies.allocate(request, attempt: attempt, &turn)
+          }
           view.prepared[recipe.name] = spec(of: recipe, in: setup, on: ground, node)
         }
       }
@@ -49,10 +55,7 @@ extension AgentPod {
   private mutating func fetchImages(
     of setup: PodSetup, due: [String: Int], _ turn: inout PrerequisiteStep
   ) {
-    guard sources != nil || setup.pullSecrets.isEmpty else { return }
-    let secrets = setup.pullSecrets.compactMap { key in
-      sources?.files[key].flatMap { $0[".dockerconfigjson"] ?? $0[".dockercfg"] }
-    }
+    guard let secrets = setup.pullSecrets(in: sources) else { return }
     for recipe in setup.recipes where due[recipe.name] != nil || orders?[recipe.name] == nil {
       supplies.fetchImage(for: recipe, attempt: due[recipe.name] ?? 1, secrets: secrets, &turn)
     }

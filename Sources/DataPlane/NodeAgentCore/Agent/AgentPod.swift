@@ -394,6 +394,7 @@ struct AgentPod: Sendable {
     if view.ground == nil, let trouble = supplies.trouble {
       view.obstacle = WaitingReason(reason: "ContainerCreating", message: trouble)
     }
+    if view.ground == nil, let obstacle = supplies.volumeImageObstacle { view.obstacle = obstacle }
     view.obstacles = supplies.obstacles
     view.resizeRefusal = resizeRefusal
     return view
@@ -438,6 +439,7 @@ struct AgentPod: Sendable {
     var report = PodReport(
       uid: uid, name: pod?.name ?? outline.name, namespace: pod?.namespace ?? outline.namespace,
       desiredRevision: desired?.revision ?? 0, status: status)
+    report.hasMounts = !supplies.host.isBare && pod?.setup?.volumes.externalMounts.isEmpty == false
     if desired?.isGone == false { report.staticPod = manifest }
     return report
   }

@@ -54,6 +54,11 @@ public struct HollowHost: Sendable {
       let expiry = WallTime(milliseconds: moment.wall.milliseconds + request.lifeSeconds * 1000)
       let token = AccountToken(text: Hex.digits(random.next()), expiry: expiry)
       event = .token(request, failure.map(Result.failure) ?? .success(token))
+    case .mount(let request): event = .mounted(request, failure: failure)
+    case .measure(let request): event = .measured(request, nil)
+    case .devices(let request):
+      event = .devices(
+        container: request.container, failure.map(Result.failure) ?? .success(ContainerEdits()))
     }
     answer(.supply(uid: uid, event), after: moment)
   }
@@ -69,7 +74,8 @@ public struct HollowHost: Sendable {
     case .make(let bytes), .keep(let bytes):
       volumes[name] = max(bytes, volumes[name] ?? 0)
       return .ready(path: "/hollow/volumes/\(name)")
-    case .delete, .deleteIfEmpty:
+    case .use: return .ready(path: "/hollow/volumes/\(name)")
+    case .delete, .deleteIfEmpty, .release:
       volumes[name] = nil
       return .deleted
     }

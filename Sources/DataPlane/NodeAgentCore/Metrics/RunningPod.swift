@@ -9,6 +9,8 @@ public struct RunningPod: Sendable {
   public let hasOwnNetwork: Bool
   /// The pod's claims have their files at these paths of the host. The keys are their names.
   public let claimPaths: [String: String]
+  /// The last measurement of each claim that is an NFS or CSI volume.
+  let claimStats: [String: VolumeStats]
   /// The name of each volume's claim, by volume name.
   let claimVolumes: [String: String]
   let startTime: WallTime?
@@ -24,6 +26,9 @@ extension AgentCore {
         name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
         hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil,
         claimPaths: pod.setup?.volumes.claimPaths ?? [:],
+        claimStats: (pod.setup?.volumes.claimTargets ?? [:]).compactMapValues {
+          pods[uid]?.supplies.mounts[$0]?.state.stats
+        },
         claimVolumes: pod.setup?.volumes.claimNames ?? [:], startTime: pods[uid]?.orders?.admittedAt
       )
     }

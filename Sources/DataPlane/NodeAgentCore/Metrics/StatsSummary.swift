@@ -54,8 +54,8 @@ public struct StatsSummary: Sendable {
         return .object(container)
       })
     let claims = pod.pod.claimVolumes.sorted(by: <).compactMap { volume, claim -> JSONValue? in
-      guard let path = pod.pod.claimPaths[claim], var object = volumes[path]?.json(at: stats.time)
-      else { return nil }
+      let usage = pod.pod.claimStats[claim] ?? pod.pod.claimPaths[claim].flatMap { volumes[$0] }
+      guard var object = usage?.json(at: stats.time) else { return nil }
       object["name"] = .string(volume)
       object["pvcRef"] = ["name": .string(claim), "namespace": .string(name.namespace)]
       return .object(object)

@@ -3,13 +3,22 @@ import JSON
 import Objects
 
 /// The capacity and free space of a file system.
-public struct VolumeStats: Sendable {
-  public typealias Room = (total: Int64, free: Int64)
+public struct VolumeStats: Hashable, Sendable {
+  private let bytes: Amounts
+  /// Nil if a CSI driver does not report them.
+  private let inodes: Amounts?
 
-  private let bytes: Room
-  private let inodes: Room
+  public struct Amounts: Hashable, Sendable {
+    let total: Int64
+    let free: Int64
+    let used: Int64
 
-  public init(bytes: Room, inodes: Room) {
+    public init(total: Int64, free: Int64, used: Int64? = nil) {
+      (self.total, self.free, self.used) = (total, free, used ?? total - free)
+    }
+  }
+
+  public init(bytes: Amounts, inodes: Amounts?) {
     self.bytes = bytes
     self.inodes = inodes
   }
@@ -18,12 +27,11 @@ public struct VolumeStats: Sendable {
   func json(at time: WallTime) -> JSONObject {
     var object = JSONObject()
     object["time"] = .string(time.rfc3339)
-    let numbers: [(String, Int64)] = [
-      ("capacityBytes", bytes.total), ("availableBytes", bytes.free),
-      ("usedBytes", bytes.total - bytes.free), ("inodes", inodes.total),
-      ("inodesFree", inodes.free), ("inodesUsed", inodes.total - inodes.free),
+    let numbers: [(String, Int64?)] = [
+      ("capacityBytes", bytes.total), ("availableBytes", bytes.free), ("usedBytes", bytes.used),
+      ("inodes", inodes?.total), ("inodesFree", inodes?.free), ("inodesUsed", inodes?.used),
     ]
-    for (name, number) in numbers { object[name] = .number(number) }
+    for (name, number) in numbers { object[name] = number.map { .number($0) } }
     return object
   }
 
@@ -33,9 +41,11 @@ public struct VolumeStats: Sendable {
     var rows: [MetricsWriter.Row<VolumeStats>] = []
     var seen: Set<[String: String]> = []
     for pod in pods {
-      for (claim, path) in pod.claimPaths.sorted(by: <) {
+      for claim in Set(pod.claimVolumes.values).sorted() {
         let labels = ["namespace": pod.name.namespace, "persistentvolumeclaim": claim]
-        guard seen.insert(labels).inserted, let figures = measure(path) else { continue }
+        guard seen.insert(labels).inserted,
+          let figures = pod.claimStats[claim] ?? pod.claimPaths[claim].flatMap(measure)
+        else { continue }
         rows.append(MetricsWriter.Row(figures, labels))
       }
     }
@@ -45,10 +55,10 @@ public struct VolumeStats: Sendable {
     }
     add("capacity_bytes", "Capacity of the volume, in bytes.") { $0.bytes.total }
     add("available_bytes", "Available bytes in the volume.") { $0.bytes.free }
-    add("used_bytes", "Used or reserved bytes in the volume.") { $0.bytes.total - $0.bytes.free }
-    add("inodes", "Total inodes in the volume.") { $0.inodes.total }
-    add("inodes_free", "Free inodes in the volume.") { $0.inodes.free }
-    add("inodes_used", "Used inodes in the volume.") { $0.inodes.total - $0.inodes.free }
+    add("used_bytes", "Used or reserved bytes in the volume.") { $0.bytes.used }
+    add("inodes", "Total inodes in the volume.") { $0.inodes?.total }
+    add("inodes_free", "Free inodes in the volume.") { $0.inodes?.free }
+    add("inodes_used", "Used inodes in the volume.") { $0.inodes?.used }
     return page.text
   }
 }

@@ -13,6 +13,8 @@ public struct BundlePlan: Sendable {
   public var accounts = ImageAccounts()
   public var seccomp: SeccompProfile?
   public var volumes: [BindMount] = []
+  /// The block volumes, and the devices from plugins.
+  public var devices: [ContainerHost.Device] = []
   /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
   /// The file of a process namespace to join; nil for a new one, or for the host's.
@@ -44,7 +46,9 @@ public struct BundlePlan: Sendable {
   /// Throws where the image lacks its user, or the host what the container must be confined by.
   public func process() throws(HostFailure) -> ContainerProcess {
     let security = container.security
-    let user = try accounts.user(for: security, imageUser: container.image.user)
+    var user = try accounts.user(for: security, imageUser: container.image.user)
+    // CDI ignores the group 0.
+    user.groups = Set(user.groups + container.edits.groups.filter { $0 != 0 }).sorted()
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
       throw HostFailure(
         "user and group IDs must be below \(count) when hostUsers is false, "
@@ -88,22 +92,27 @@ public struct BundlePlan: Sendable {
     var resources = CgroupValues(container.resources)
       .members(host.cgroups, countsSwap: host.countsSwap)
     // The runtime itself allows /dev/null and the few others that every program expects.
-    resources["devices"] = [["allow": .bool(security.isPrivileged), "access": "rwm"]]
+    resources["devices"] = .array(
+      [["allow": .bool(security.isPrivileged), "access": "rwm"]]
+        + (security.isPrivileged ? [] : devices.map(\.rule)))
+    let paths = Set(devices.map(\.path))
+    let hostDevices = security.isPrivileged ? host.devices.filter { !paths.contains($0.path) } : []
     let linux = JSONValue.present([
       "namespaces": namespaces, "uidMappings": mapping, "gidMappings": mapping,
       "cgroupsPath": .string(cgroup), "resources": .object(resources),
-      "devices": .array(security.isPrivileged ? host.devices.map(\.json) : []),
+      "devices": .array((hostDevices + devices).map(\.json)),
       "maskedPaths": .strings(security.masksKernelFiles ? ContainerMounts.maskedPaths : []),
       "readonlyPaths": .strings(security.masksKernelFiles ? ContainerMounts.readOnlyPaths : []),
       "rootfsPropagation": mounts.rootPropagation.map { .string($0) },
       "seccomp": seccomp?.json(architecture: host.architecture, capabilities: process.capabilities),
     ])
-    return [
+    return .present([
       "ociVersion": "1.0.2",
       "process": process.json(spec.arguments, isTerminal: container.console.isTerminal),
       "root": ["path": .string(root), "readonly": .bool(security.isRootReadOnly)],
-      "mounts": mounts.json, "linux": linux,
-    ]
+      "mounts": .array((mounts.json.array ?? []) + container.edits.runtimeMounts),
+      "hooks": container.edits.runtimeHooks, "linux": linux,
+    ])
   }
 
   /// A namespace with a path is joined, one without is made, and one that is left out is the

@@ -17,12 +17,20 @@ public struct ContainerHost: Sendable {
 
   /// A file that stands for a device.
   public struct Device: Sendable {
+    let path: String
     let json: JSONValue
+    /// The rule of the device cgroup that allows access to it.
+    let rule: JSONValue
 
     public init(
       path: String, isBlock: Bool, number: (major: UInt32, minor: UInt32), mode: UInt32,
-      owner: (user: UInt32, group: UInt32)
+      owner: (user: UInt32, group: UInt32), permissions: String = "rwm"
     ) {
+      self.path = path
+      rule = [
+        "allow": true, "type": isBlock ? "b" : "c", "major": .whole(number.major),
+        "minor": .whole(number.minor), "access": .string(permissions),
+      ]
       json = [
         "path": .string(path), "type": isBlock ? "b" : "c", "major": .whole(number.major),
         "minor": .whole(number.minor), "fileMode": .whole(mode), "uid": .whole(owner.user),

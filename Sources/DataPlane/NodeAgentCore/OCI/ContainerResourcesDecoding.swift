@@ -2,13 +2,12 @@ import JSON
 import Objects
 
 extension ContainerResources {
-  /// Reads the `resources` of a container, or of a pod's spec. Claims and huge pages are refused.
-  /// `ephemeral-storage` is watched with the volumes, and extended resources are only counted.
+  /// Reads the `resources` of a container, or of a pod's spec. Claims are refused. Only CPU
+  /// and memory are read here, because only they can be resized.
   init(_ container: PodReader) throws(PodError) {
     let resources = container["resources"]
     let (asked, most) = (resources["requests"], resources["limits"])
-    let refused =
-      resources.fields(besides: ["requests", "limits"]) + asked.hugePages + most.hugePages
+    let refused = resources.fields(besides: ["requests", "limits"])
     guard refused.isEmpty else { throw .notHonoured(fields: refused) }
     limits = try most.amounts()
     requests = try asked.amounts()
@@ -29,6 +28,9 @@ extension PodResources {
   init(_ spec: PodReader) throws(PodError) {
     let containers = try StartingOrder(spec)
     let own = try ContainerResources(spec)
+    if !HugePages.limits(of: spec).isEmpty {
+      throw .notHonoured(fields: ["huge pages in spec.resources; set them in the containers"])
+    }
     let overhead = try spec["overhead"].amounts()
     let deciding = own.isEmpty ? containers.all.map(\.resources) : [own]
     if !deciding.allSatisfy(\.isEmpty) {
@@ -85,10 +87,6 @@ extension PodReader {
     ResourceLimits(
       cpuMillicores: isZero("cpu") ? nil : try self["cpu"].quantity()?.milliValue,
       memoryBytes: isZero("memory") ? nil : try self["memory"].quantity()?.value)
-  }
-
-  fileprivate var hugePages: [String] {
-    memberNames.filter { $0.hasPrefix("hugepages-") && !isZero($0) }.map { "\(path).\($0)" }
   }
 
   private func isZero(_ name: String) -> Bool { Quantity(json: self[name].value)?.isZero == true }

@@ -11,6 +11,11 @@ public struct OCIContainer: Hashable, Sendable {
   public var runtime = RuntimeHandlers.runc
   public var security = ContainerSecurity()
   public var mounts: [VolumeMount] = []
+  /// The block volumes. Each target is the path of the device file.
+  public var blockDevices: [VolumeMount] = []
+  public var edits = ContainerEdits()
+  /// The limit in bytes for each size of huge pages.
+  public var hugePages: [Int64: Int64] = [:]
   /// The only part that may change while an attempt runs.
   public var resources = ContainerResources()
   public var console = ContainerConsole()

@@ -10,6 +10,8 @@ struct ContainerRecipe: Sendable {
   let imageName: String
   let pullPolicy: ImageRequest.Policy
   let resources: ContainerResources
+  /// The limits of the extended resources.
+  private(set) var deviceCounts: [String: Int] = [:]
   private let reader: PodReader
 
   /// This annotation of a pod takes the place of its images' `USER`.
@@ -25,6 +27,10 @@ struct ContainerRecipe: Sendable {
     pullPolicy =
       try reader["imagePullPolicy"].text().flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
     resources = try ContainerResources(reader)
+    for (resource, amount) in container.resources.limits.entries
+    where resource.contains(byte: "/") && amount > .zero {
+      deviceCounts[resource] = Int(amount.value)
+    }
   }
 
   private var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
@@ -42,7 +48,8 @@ struct ContainerRecipe: Sendable {
 
   /// Throws where the container asks for what it cannot have, or not yet.
   func spec(
-    image: LocalImage, in setup: PodSetup, reading: PodReading
+    image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: PodSetup,
+    reading: PodReading
   ) throws(PodError) -> ContainerSpec {
     try ContainerFields.check(container: reader)
     let fields = setup.fields(for: reading)
@@ -60,6 +67,8 @@ struct ContainerRecipe: Sendable {
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
     oci.runtime = try reading.runtimeHandlers.program(of: RuntimeClass.handler(of: fields.pod))
     oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
+    oci.blockDevices = try setup.volumes.devices(of: reader)
+    (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
     try oci.security.resolveAppArmor(of: reader, in: fields.pod, on: reading.securityModules)
 
     var defaults = [EnvironmentVariable("PATH", Self.searchPath)]
@@ -67,7 +76,8 @@ struct ContainerRecipe: Sendable {
     defaults.append(EnvironmentVariable("HOSTNAME", hostname.isEmpty ? reading.node : hostname))
     if oci.console.isTerminal { defaults.append(EnvironmentVariable("TERM", "xterm")) }
     // The image overrules these, as under containerd: some servers listen at their HOSTNAME.
-    defaults += image.environment.compactMap(EnvironmentVariable.init(assignment:))
+    defaults += (image.environment + edits.environment).compactMap(
+      EnvironmentVariable.init(assignment:))
 
     let folders = [try reader["workingDir"].text() ?? "", image.workingFolder]
     let folder = folders.first { !$0.isEmpty } ?? "/"

@@ -190,14 +190,16 @@ struct FieldSource {
     }
     let isLimit = parts[0] == "limits"
     let amounts = ResourceAmounts(isLimit ? asked.resources.limits : asked.resources.requests)
+    // A container without a limit has that of its pod, or else that of the node.
+    let ofPod = object.spec.resources?.limits ?? .empty
     switch parts[1] {
     case "cpu":
-      let milli = amounts.cpuMilli == 0 && isLimit ? reading.allocatable.cpuMilli : amounts.cpuMilli
+      let most = ofPod["cpu"]?.milliValue ?? reading.allocatable.cpuMilli
+      let milli = amounts.cpuMilli == 0 && isLimit ? most : amounts.cpuMilli
       return Self.quotient(milli, divisor.milliValue)
     case "memory":
-      let bytes =
-        amounts.memoryBytes == 0 && isLimit
-        ? reading.allocatable.memoryBytes : amounts.memoryBytes
+      let most = ofPod["memory"]?.value ?? reading.allocatable.memoryBytes
+      let bytes = amounts.memoryBytes == 0 && isLimit ? most : amounts.memoryBytes
       return Self.quotient(bytes, divisor.value)
     case "ephemeral-storage":
       let own = amounts.ephemeralStorageBytes

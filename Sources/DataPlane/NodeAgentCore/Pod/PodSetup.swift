@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -46,6 +47,23 @@ final class PodSetup: Sendable {
   }
 
   subscript(container: String) -> ContainerRecipe? { recipes.first { $0.name == container } }
+
+  /// Returns the contents of the image pull Secrets; nil until they have been read.
+  func pullSecrets(in sources: SourceContents?) -> [Bytes]? {
+    guard sources != nil || pullSecrets.isEmpty else { return nil }
+    return pullSecrets.compactMap { key in
+      sources?.files[key].flatMap { $0[".dockerconfigjson"] ?? $0[".dockercfg"] }
+    }
+  }
+
+  /// Returns nil for a container without extended resources.
+  func deviceRequest(of recipe: ContainerRecipe) -> DeviceRequest? {
+    guard !recipe.deviceCounts.isEmpty else { return nil }
+    let earlier = CoreV1.Pod(value: desired).spec.initContainers.prefix { $0.name != recipe.name }
+    return DeviceRequest(
+      container: recipe.name, counts: recipe.deviceCounts,
+      predecessors: Set(earlier.filter { $0.restartPolicy != "Always" }.map(\.name)))
+  }
 
   func fields(for reading: PodReading) -> FieldSource {
     FieldSource(pod: desired, uid: sandbox.pod.uid, reading: reading)

@@ -4,15 +4,19 @@ import Objects
 
 /// Everything that a pod's containers need before they begin, and how far it has come.
 ///
-///     images ------------------------------------\
+///     images, devices ---------------------------\
 ///     sandbox --> network --------\               +--> the spec of an attempt
 ///     tokens, ConfigMaps, Secrets --+--> volumes --/
+///     NFS and CSI mounts ----------/
 struct PodPrerequisites: Sendable {
   var host = HostPrerequisites()
   /// The pod begins without the token and the certificates for the API server, and gets them later.
   var defersAPIAccess = false
   private var images: [String: ImagePrerequisite] = [:]
   private var tokens: [TokenRequest: TokenPrerequisite] = [:]
+  /// The NFS and CSI volumes by their mount points.
+  private(set) var mounts: [String: (request: MountRequest, state: MountPrerequisite)] = [:]
+  private var devices: [String: DevicePrerequisite] = [:]
   /// The volumes' files, or why there are none; nil where they have to be worked out.
   private var contents: Result<VolumeContents, PodError>?
   /// Why a container's spec could not be made at the last try.
@@ -22,6 +26,38 @@ struct PodPrerequisites: Sendable {
   mutating func invalidate() { contents = nil }
 
   // MARK: - The pod as a whole
+
+  /// Mounts the NFS and CSI volumes. `orders` has those CSI volumes that the node may use.
+  mutating func mount(
+    _ requests: [MountRequest], orders: [String: VolumeOrder.Use], _ turn: inout PrerequisiteStep
+  ) {
+    for request in requests where !host.isRemoving {
+      var state = mounts[request.target]?.state ?? MountPrerequisite()
+      state.advance(request.completed(by: orders), &turn)
+      mounts[request.target] = (request, state)
+    }
+  }
+
+  private var awaitsMounts: Bool { mounts.values.contains { !$0.state.isMounted } }
+
+  /// Returns whether the node is mounting a CSI volume for the pod.
+  func isMounting(_ attachment: String) -> Bool {
+    mounts.values.contains { $0.state.isMounting && $0.request.csi?.attachment == attachment }
+  }
+
+  mutating func measureMountsAgain() {
+    for target in mounts.keys { mounts[target]?.state.measureAgain() }
+  }
+
+  /// Takes the next step of the teardown. A mount or an allocation that ended after the teardown
+  /// would never be undone, so those are awaited first.
+  mutating func remove(_ turn: inout PrerequisiteStep) {
+    guard !mounts.values.contains(where: \.state.isMounting),
+      !devices.values.contains(where: \.isUnderWay)
+    else { return }
+    (mounts, devices) = ([:], [:])
+    host.remove(&turn)
+  }
 
   /// Goes on with sandbox, network, tokens and volumes. `sources` is nil until they were read.
   mutating func advance(
@@ -33,14 +69,16 @@ struct PodPrerequisites: Sendable {
     }
     // Volumes that stand follow their sources one by one, also while a token cannot be had.
     let isRefresh = ground(orders: orders) != nil
-    if contents == nil, let sources, host.addresses != nil,
+    let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &turn)
+    if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
       isRefresh || defersAPIAccess || tokens.values.allSatisfy({ $0.text != nil })
     {
       do throws(PodError) {
         contents = .success(
           try setup.volumes.contents(
             sources: sources.files, tokens: tokens.compactMapValues(\.text),
-            fields: setup.fields(for: reading), isRefresh: isRefresh, mayBeEmpty: defersAPIAccess))
+            fields: setup.fields(for: reading), layers: layers, isRefresh: isRefresh,
+            mayBeEmpty: defersAPIAccess))
       } catch {
         contents = .failure(error)
         turn.remarks.append(.warning("FailedMount", error.message))
@@ -48,6 +86,31 @@ struct PodPrerequisites: Sendable {
     }
     let files: VolumeContents? = if case .success(let files)? = contents { files } else { nil }
     host.build(setup, contents: files, &turn)
+  }
+
+  /// The start of the keys of `images` that are volumes. No container can have such a name.
+  private static let volumePrefix = "/"
+
+  /// Pulls the images that are volumes. Returns their layers by volume once all are present.
+  private mutating func fetchVolumeImages(
+    of setup: PodSetup, sources: SourceContents?, _ turn: inout PrerequisiteStep
+  ) -> [String: [String]]? {
+    let wanted = setup.volumes.images
+    guard let secrets = wanted.isEmpty ? [] : setup.pullSecrets(in: sources) else { return nil }
+    var layers: [String: [String]] = [:]
+    for (volume, name, policy) in wanted {
+      let key = Self.volumePrefix + volume
+      images[key, default: ImagePrerequisite(container: key, attempt: 1, name: name)]
+        .advance(ImageRequest(name: name, policy: policy, secrets: secrets), &turn)
+      layers[volume] = images[key]?.image?.layers
+    }
+    return layers.count == wanted.count ? layers : nil
+  }
+
+  /// Why the image of a volume is not present.
+  var volumeImageObstacle: WaitingReason? {
+    images.filter { $0.key.hasPrefix(bytes: Self.volumePrefix) }.sorted { $0.key < $1.key }
+      .compactMap(\.value.obstacle).first
   }
 
   /// The place where containers may begin; nil while a part of it is missing. Orders name a sandbox
@@ -64,12 +127,13 @@ struct PodPrerequisites: Sendable {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
     let causes = tokens.values.filter { $0.text == nil }.compactMap(\.retries.cause)
-    return causes.min()
+    return causes.min() ?? mounts.values.compactMap { $0.state.problem(of: $0.request) }.min()
   }
 
   /// Whether something has failed, is missing, or has to come from a registry.
   var isHeldUp: Bool {
     trouble != nil || !obstacles.isEmpty || images.values.contains(where: \.isBeingPulled)
+      || awaitsMounts || devices.values.contains(where: \.isUnderWay)
   }
 
   // MARK: - Containers
@@ -88,15 +152,26 @@ struct PodPrerequisites: Sendable {
     images[recipe.name]?.advance(request, &turn)
   }
 
+  /// Allocates the devices for an attempt.
+  mutating func allocate(_ request: DeviceRequest, attempt: Int, _ turn: inout PrerequisiteStep) {
+    let known = devices[request.container]
+    if known?.attempt != attempt, known?.isUnderWay != true {
+      devices[request.container] = DevicePrerequisite(attempt: attempt)
+    }
+    devices[request.container]?.advance(request, &turn)
+  }
+
   /// The spec of the attempt whose image was fetched last; nil while that is not here, or where
   /// `obstacles` says why there is none.
   mutating func spec(
     of recipe: ContainerRecipe, in setup: PodSetup, reading: PodReading
   ) -> ContainerSpec? {
-    guard let image = images[recipe.name]?.image else { return nil }
+    guard let image = images[recipe.name]?.image,
+      let edits = recipe.deviceCounts.isEmpty ? ContainerEdits() : devices[recipe.name]?.edits
+    else { return nil }
     do throws(PodError) {
       refusals[recipe.name] = nil
-      return try recipe.spec(image: image, in: setup, reading: reading)
+      return try recipe.spec(image: image, edits: edits, in: setup, reading: reading)
     } catch {
       refusals[recipe.name] = WaitingReason(error, of: .containers)
       return nil
@@ -106,6 +181,7 @@ struct PodPrerequisites: Sendable {
   /// Why containers cannot begin, by their names.
   var obstacles: [String: WaitingReason] {
     images.compactMapValues(\.obstacle).merging(refusals) { image, _ in image }
+      .merging(devices.compactMapValues(\.obstacle)) { other, _ in other }
   }
 
   // MARK: - Answers
@@ -119,6 +195,12 @@ struct PodPrerequisites: Sendable {
       images[container]?.take(progress, of: request, &turn)
     case .image(let container, let request, let outcome):
       images[container]?.take(outcome, of: request, &turn)
+    case .mounted(let request, let failure):
+      mounts[request.target]?.state.mounted(request, failure, &turn)
+    case .measured(let request, let stats):
+      mounts[request.target]?.state.measured(stats, now: turn.now)
+    case .devices(let container, let result):
+      devices[container]?.take(result, for: container, &turn)
     case .token(let request, let answer):
       tokens[request]?.take(answer, to: request, at: turn.moment)
       switch answer {

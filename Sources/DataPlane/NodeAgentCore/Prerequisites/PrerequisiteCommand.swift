@@ -7,6 +7,9 @@ public indirect enum PrerequisiteCommand: Hashable, Sendable {
   case host(HostStep)
   case image(container: String, ImageRequest)
   case token(TokenRequest)
+  case mount(MountRequest)
+  case measure(MountRequest)
+  case devices(DeviceRequest)
 }
 
 /// One piece of work on the host, in the order of a pod's life.
@@ -43,4 +46,7 @@ public indirect enum PrerequisiteEvent: Hashable, Sendable {
   case pulling(container: String, ImageRequest, PullProgress)
   case image(container: String, ImageRequest, ImageOutcome)
   case token(TokenRequest, Result<AccountToken, HostFailure>)
+  case mounted(MountRequest, failure: HostFailure?)
+  case measured(MountRequest, VolumeStats?)
+  case devices(container: String, Result<ContainerEdits, HostFailure>)
 }

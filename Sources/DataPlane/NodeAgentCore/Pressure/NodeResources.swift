@@ -44,15 +44,16 @@ public struct NodeResources: Equatable, Sendable {
   }
 
   /// The amounts that pods can request. As with the kubelet, the memory is lower than the limit by
-  /// the hard eviction threshold.
+  /// the hard eviction threshold and by the huge pages.
   public func allocatable(
     on host: HostFacts, eviction: EvictionSettings
   ) -> NodeReport.Allocatable {
     let memory = host.memoryKibibytes << 10
     let threshold = eviction.hard[.memory]?.amount(of: memory) ?? 0
+    let hugePages = host.hugePages.reduce(0) { $0 + $1.key * $1.value }
     return NodeReport.Allocatable(
       cpuMillicores: limit(of: .cpu, capacity: Int64(host.processors) * 1000),
-      memoryKibibytes: max(0, limit(of: .memory, capacity: memory) - threshold) >> 10,
+      memoryKibibytes: max(0, limit(of: .memory, capacity: memory) - threshold - hugePages) >> 10,
       storageKibibytes: limit(of: .storage, capacity: host.storageKibibytes << 10) >> 10)
   }
 

@@ -1,6 +1,7 @@
 public import Base
 public import JSON
 import NetworkModel
+import Objects
 
 /// What stands under `/nodes/<node>/actual/node`: a core/v1 Node's status, and what this runtime
 /// cannot isolate.
@@ -28,6 +29,12 @@ public struct NodeReport: Hashable, Sendable {
   /// The addresses of the node's pods, IPv4 first; empty where nobody is to route them.
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
+  /// The numbers of devices, by resource.
+  public var devices: [String: DeviceCount] = [:]
+  /// The registered CSI drivers; nil until the node has looked for them.
+  public var csiDrivers: [CSIDriver]?
+  /// The size of the largest local volume whose space can be reserved; nil if it is not known.
+  public var reservableBytes: Int64?
   public var enforcesPolicies = false
   /// The agent has seen its Node, so the control plane must not create the Node again.
   public var isRegistered = false
@@ -37,6 +44,15 @@ public struct NodeReport: Hashable, Sendable {
     var cpuMillicores: Int64
     var memoryKibibytes: Int64
     var storageKibibytes: Int64
+  }
+
+  public struct DeviceCount: Hashable, Sendable {
+    let total: Int
+    let healthy: Int
+
+    public init(total: Int, healthy: Int) {
+      (self.total, self.healthy) = (total, healthy)
+    }
   }
 
   struct Transition: Hashable {
@@ -90,7 +106,8 @@ public struct NodeReport: Hashable, Sendable {
 
   private static let sharedByProcesses = ["filesystem", "network", "ports", "processes", "users"]
 
-  public var json: JSONValue {
+  /// The members `capacity` and `allocatable` of the status.
+  private var resources: [JSONObject.Member] {
     var amounts = JSONObject([
       .init(name: "cpu", value: .string("\(facts.processors)")),
       .init(name: "memory", value: .string("\(facts.memoryKibibytes)Ki")),
@@ -99,7 +116,16 @@ public struct NodeReport: Hashable, Sendable {
     if facts.storageKibibytes > 0 {
       amounts["ephemeral-storage"] = .string("\(facts.storageKibibytes)Ki")
     }
-    let capacity = JSONValue.object(amounts)
+    for (size, count) in facts.hugePages.sorted(by: <) {
+      let total = Quantity(size * count, format: .binarySI)
+      amounts[HugePages.resource(pageBytes: size)] = .string(total.description)
+    }
+    var capacity = amounts
+    for (resource, count) in devices.sorted(by: { $0.key < $1.key }) {
+      (capacity[resource], amounts[resource]) = (
+        .string("\(count.total)"), .string("\(count.healthy)")
+      )
+    }
     if let allocatable {
       let cpu = allocatable.cpuMillicores
       amounts["cpu"] = .string(cpu.isMultiple(of: 1000) ? "\(cpu / 1000)" : "\(cpu)m")
@@ -108,11 +134,27 @@ public struct NodeReport: Hashable, Sendable {
         amounts["ephemeral-storage"] = .string("\(allocatable.storageKibibytes)Ki")
       }
     }
-    var status = JSONObject([
-      .init(name: "capacity", value: capacity), .init(name: "allocatable", value: .object(amounts)),
-      .init(name: "addresses", value: .array(addresses)),
-      .init(name: "conditions", value: .array(conditions)),
+    return [
+      .init(name: "capacity", value: .object(capacity)),
+      .init(name: "allocatable", value: .object(amounts)),
+    ]
+  }
+
+  /// Nil on a node that has no volumes, such as a hollow one.
+  private var storage: JSONValue? {
+    guard let bytes = reservableBytes else { return nil }
+    // Only four binary digits are kept, so that the report rarely changes.
+    let shift = max(0, 60 - bytes.leadingZeroBitCount)
+    return .present([
+      "reservable": .string(Quantity((bytes >> shift) << shift, format: .binarySI).description),
+      "csiDrivers": csiDrivers.map { .array($0.map(\.json)) },
     ])
+  }
+
+  public var json: JSONValue {
+    var status = JSONObject(resources)
+    status["addresses"] = .array(addresses)
+    status["conditions"] = .array(conditions)
     if let port {
       status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(Int64(port)))]]
     }
@@ -132,11 +174,11 @@ public struct NodeReport: Hashable, Sendable {
           ]
         })
     }
-    return [
+    return .present([
       "apiVersion": "v1", "kind": "Node",
       "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
       "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
-      ServiceLinks.capability: true,
+      ServiceLinks.capability: true, "storage": storage,
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .array(isolation.keptLimits.map { .string($0) }),
@@ -144,7 +186,7 @@ public struct NodeReport: Hashable, Sendable {
         "networkPolicies": .bool(enforcesPolicies),
         "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
       ],
-    ]
+    ])
   }
 
   private var spec: JSONValue {
@@ -224,6 +266,8 @@ public struct HostFacts: Hashable, Sendable {
   public var memoryKibibytes: Int64
   /// The size of the file system that pods write to; 0 where it is not known.
   public var storageKibibytes: Int64 = 0
+  /// The number of huge pages that pods can use, by page size in bytes.
+  public var hugePages: [Int64: Int64] = [:]
   public var kernel: String
   public var system: String
   /// As Go and Kubernetes name it: `amd64`, `arm64`.

@@ -12,6 +12,8 @@ public struct PodReport: Equatable, Sendable {
   public var status: PodStatus
   /// The metadata and spec of a static pod that is to run, from which its mirror is made.
   public var staticPod: JSONValue?
+  /// Whether an NFS or CSI volume of the pod may be mounted.
+  var hasMounts = false
 
   public init(
     uid: String, name: String, namespace: String, desiredRevision: Int64, status: PodStatus
@@ -34,6 +36,7 @@ public struct PodReport: Equatable, Sendable {
     object["desiredRevision"] = .number(JSONNumber(desiredRevision))
     object["status"] = status.json
     object["staticPod"] = staticPod
+    if hasMounts { object["hasMounts"] = true }
     return .object(object)
   }
 }

@@ -5,7 +5,10 @@ import JSON
 
 extension OCIContainer {
   var json: JSONValue {
-    [
+    let pages = hugePages.sorted(by: <).map { size, limit -> JSONValue in
+      ["pageBytes": .whole(size), "limitBytes": .whole(limit)]
+    }
+    return .present([
       "imageName": .string(imageName), "image": image.json, "sandbox": .string(sandboxID),
       "security": security.json, "mounts": .array(mounts.map(\.json)), "resources": resources.json,
       "input": .bool(console.hasInput), "inputOnce": .bool(console.closesInputOnce),
@@ -13,7 +16,10 @@ extension OCIContainer {
       "terminationMessagePath": .string(terminationMessagePath),
       "fallsBackToLogs": .bool(fallsBackToLogs), "target": .string(target),
       "runtime": .string(runtime),
-    ]
+      "blockDevices": blockDevices.isEmpty ? .none : .array(blockDevices.map(\.json)),
+      "edits": edits == ContainerEdits() ? .none : edits.json,
+      "hugePages": pages.isEmpty ? .none : .array(pages),
+    ])
   }
 
   init(_ reader: FileReader) throws(PodFileError) {
@@ -32,6 +38,11 @@ extension OCIContainer {
     fallsBackToLogs = try reader["fallsBackToLogs"].bool()
     target = try reader["target"].string()
     if let field = reader.optional("runtime") { runtime = try field.string() }
+    for device in try reader["blockDevices"].list() { blockDevices.append(try VolumeMount(device)) }
+    edits = try ContainerEdits(reader["edits"])
+    for entry in try reader["hugePages"].list() {
+      hugePages[try entry["pageBytes"].integer()] = try entry["limitBytes"].integer()
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// The orders for a node's local volumes, of which each volume has at most one under way.
+/// The orders for a node's volumes, of which each volume has at most one under way.
 ///
 ///     ordered --> due --> under way --> answered
 ///                  ^----------/ after a failure, or where the order has changed meanwhile
@@ -11,20 +11,25 @@ import Objects
 struct DesiredVolumes: Sendable {
   /// The interval at which the order of a ready volume is repeated, which checks its health.
   var checkInterval: Duration?
+  /// The CSI volumes that pods may mount.
+  private(set) var usable: [String: VolumeOrder.Use] = [:]
+  /// The CSI volumes that may be staged. One that has no order is released.
+  var staged: Set<String> = []
   private var entries: [String: Entry] = [:]
   private var due: [String: Instant] = [:]
   /// The revisions of the orders that the host is working on.
   private var underWay: [String: Int64] = [:]
-  /// The volumes that can grow once their pods have let go of them.
+  /// The volumes whose orders wait for a pod to mount or unmount them.
   private var awaitingRestart: Set<String> = []
 
   private struct Entry {
     let order: VolumeOrder
+    /// 0 for the release of a volume that has no order.
     let revision: Int64
     var retries = Retries()
   }
 
-  var names: Set<String> { Set(entries.keys) }
+  var names: Set<String> { staged.union(entries.keys) }
 
   var nextDue: Instant? { due.lazy.filter { underWay[$0.key] == nil }.map(\.value).min() }
 
@@ -32,10 +37,16 @@ struct DesiredVolumes: Sendable {
     guard entries[name]?.revision != revision else { return }
     entries[name] = Entry(order: order, revision: revision)
     due[name] = now
+    usable[name] = nil
+    if case .use(let use) = order {
+      usable[name] = use
+      staged.insert(name)
+    }
   }
 
-  /// Forgets the order. The volume itself stays as it is.
-  mutating func withdraw(_ name: String) {
+  /// Forgets the order. A local volume stays as it is.
+  mutating func withdraw(_ name: String, now: Instant) {
+    if staged.contains(name) { return take(.release, for: name, revision: 0, now: now) }
     entries[name] = nil
     due[name] = nil
     awaitingRestart.remove(name)
@@ -61,17 +72,19 @@ struct DesiredVolumes: Sendable {
     else { return nil }
     awaitingRestart.remove(name)
     switch outcome {
-    case .deleted: break
+    case .deleted:
+      staged.remove(name)
+      if revision == 0 { entries[name] = nil }
     case .ready:
       entries[name]?.retries = Retries()
-      due[name] = due[name] ?? checkInterval.map { now + $0 }
+      if usable[name] == nil { due[name] = due[name] ?? checkInterval.map { now + $0 } }
     case .failed(let cause): retry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)
       // A process of the host may hold it too, and nothing tells when that lets go.
       retry(name, "in use", now: now)
     }
-    return revision
+    return revision == 0 ? nil : revision
   }
 
   private mutating func retry(_ name: String, _ cause: String, now: Instant) {

@@ -1,4 +1,5 @@
 import Base
+import ImageStoreCore
 import JSON
 import Objects
 
@@ -14,6 +15,8 @@ struct PodVolumes: Equatable, Sendable {
   private(set) var sources: [ObjectKey] = []
   /// The tokens that `contents` needs, each once.
   private(set) var tokens: [TokenRequest] = []
+  /// The NFS and CSI volumes, one for each mount point.
+  private(set) var externalMounts: [MountRequest] = []
 
   /// The limit for a pod's volumes, for their sources and tokens, and for a container's mounts.
   private static let countMax = 1024
@@ -49,8 +52,9 @@ struct PodVolumes: Equatable, Sendable {
       let named = reader.value["persistentVolumeClaim"]?["claimName"]?.string
       claim = isEphemeral ? "\(podName.name)-\(name)" : named
       switch source {
-      case .projected: isReadOnly = true
-      case .fixed, .pending:
+      case .projected, .image: isReadOnly = true
+      case .external(let request) where request.isReadOnly: isReadOnly = true
+      case .fixed, .external, .pending:
         isReadOnly = reader.value["persistentVolumeClaim"]?["readOnly"]?.bool == true
       }
     }
@@ -59,8 +63,29 @@ struct PodVolumes: Equatable, Sendable {
   /// The bound claims have their files at these paths of the host. The keys are their names.
   var claimPaths: [String: String] {
     volumes.reduce(into: [:]) { paths, volume in
-      guard let claim = volume.claim, case .fixed(.host(let host)) = volume.source else { return }
+      guard let claim = volume.claim, case .fixed(.host(let host)) = volume.source,
+        !host.isBlockVolume
+      else { return }
       paths[claim] = host.path
+    }
+  }
+
+  /// The volumes that are images.
+  var images: [(volume: String, reference: String, policy: ImageRequest.Policy)] {
+    volumes.compactMap { volume in
+      if case .image(let reference, let policy) = volume.source {
+        (volume.name, reference, policy)
+      } else {
+        nil
+      }
+    }
+  }
+
+  /// The mount points of the claims that are NFS or CSI volumes, by the claims' names.
+  var claimTargets: [String: String] {
+    volumes.reduce(into: [:]) { targets, volume in
+      guard let claim = volume.claim, case .external(let request) = volume.source else { return }
+      targets[claim] = request.target
     }
   }
 
@@ -92,6 +117,7 @@ struct PodVolumes: Equatable, Sendable {
     group = try spec["securityContext"]["fsGroup"].count().map { UInt32($0) }
     signals = ChangeSignal.all(
       of: pod, followed: Set(volumes.filter(\.isConfiguration).map(\.name)))
+    externalMounts = try Self.mountRequests(of: volumes)
     for projection in volumes.flatMap(\.source.projections) {
       switch projection {
       case .entries(let entries) where !sources.contains(entries.source):
@@ -107,26 +133,57 @@ struct PodVolumes: Equatable, Sendable {
     }
   }
 
+  /// Volumes that refer to the same claim share a mount, which is read-only if all of them are.
+  private static func mountRequests(of volumes: [Volume]) throws(PodError) -> [MountRequest] {
+    var mounts: [MountRequest] = []
+    var places: [String: (index: Int, claim: String?)] = [:]
+    for volume in volumes {
+      guard case .external(var request) = volume.source else { continue }
+      request.isReadOnly = volume.isReadOnly
+      guard let (index, claim) = places[request.target] else {
+        places[request.target] = (mounts.count, volume.claim)
+        mounts.append(request)
+        continue
+      }
+      guard claim == volume.claim else {
+        throw .invalid(
+          field: "spec.volumes",
+          expected:
+            "no inline volume with the name of the PersistentVolume \(request.directoryName)")
+      }
+      mounts[index].volumes.append(volume.name)
+      mounts[index].isReadOnly = mounts[index].isReadOnly && volume.isReadOnly
+    }
+    return mounts
+  }
+
   private static func mountedNames(_ spec: JSONValue, in lists: [String]) -> Set<String> {
     let containers = lists.flatMap { spec[$0]?.array ?? [] }
-    let mounts = containers.flatMap { $0["volumeMounts"]?.array ?? [] }
+    let mounts = containers.flatMap { container in
+      ["volumeMounts", "volumeDevices"].flatMap { container[$0]?.array ?? [] }
+    }
     return Set(mounts.compactMap { $0["name"]?.string })
   }
 
   /// The volumes as they are to be now. A key that `sources` lacks names no object.
+  /// `layers` has those of each image volume.
   ///
   /// Throws `.absent` for what may still come. In a refresh of volumes that are in use, such a
   /// volume is left out instead and keeps its files: no token must lapse for its sake. With
   /// `mayBeEmpty` a new projected volume is made without files instead.
   func contents(
     sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource,
-    isRefresh: Bool = false, mayBeEmpty: Bool = false
+    layers: [String: [String]] = [:], isRefresh: Bool = false, mayBeEmpty: Bool = false
   ) throws(PodError) -> VolumeContents {
     var projectedBytes = 0
     var fieldFiles: [String: Bytes] = [:]
-    func backing(_ source: VolumeSource) throws(PodError) -> VolumeContents.Backing {
-      switch source {
+    func backing(_ volume: Volume) throws(PodError) -> VolumeContents.Backing {
+      switch volume.source {
+      case .image(let reference, _):
+        guard let layers = layers[volume.name] else { throw .absent("\(reference) is not pulled") }
+        return .image(layers: layers)
       case .fixed(let backing): return backing
+      case .external: return .external
       case .pending(let reason): throw .absent(reason)
       case .projected(let parts):
         var files: [ExactString: VolumeContents.File] = [:]
@@ -154,7 +211,7 @@ struct PodVolumes: Equatable, Sendable {
       // A socket of the host may be away for a moment; no folder must be made in its place.
       if isRefresh, case .fixed(.host) = volume.source { continue }
       do throws(PodError) {
-        contents.volumes.append(.init(volume.name, try backing(volume.source)))
+        contents.volumes.append(.init(volume.name, try backing(volume)))
       } catch .absent(let reason) {
         if isRefresh { continue }
         guard mayBeEmpty, case .projected = volume.source else {
@@ -170,18 +227,37 @@ struct PodVolumes: Equatable, Sendable {
   func mounts(
     of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {
-    guard try container["volumeDevices"].list().isEmpty else {
-      throw .notHonoured(fields: [container.path + ".volumeDevices"])
-    }
-    return try container["volumeMounts"].list(atMost: Self.countMax).map {
+    try container["volumeMounts"].list(atMost: Self.countMax).map {
       reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
       try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
-      guard let volume = volumes.first(where: { $0.name == mount.volume }) else {
-        throw unusable[mount.volume] ?? reader["name"].expected("the name of a volume in the pod")
+      if try volume(for: reader, isBlock: false).isReadOnly, mount.access == .writable {
+        mount.access = .readOnly
       }
-      if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
       return mount
     }
+  }
+
+  /// Returns the block volumes of one container of the pod.
+  func devices(of container: PodReader) throws(PodError) -> [VolumeMount] {
+    try container["volumeDevices"].list(atMost: Self.countMax).map { reader throws(PodError) in
+      let volume = try volume(for: reader, isBlock: true)
+      let parts = VolumePath.parts(try reader["devicePath"].requiredText())
+      var device = VolumeMount(volume: volume.name, target: "/" + parts.joined(separator: "/"))
+      if volume.isReadOnly { device.access = .readOnly }
+      return device
+    }
+  }
+
+  /// Returns the volume that an entry of `volumeMounts` or `volumeDevices` names.
+  private func volume(for entry: PodReader, isBlock: Bool) throws(PodError) -> Volume {
+    let name = try entry["name"].requiredText()
+    guard let volume = volumes.first(where: { $0.name == name }) else {
+      throw unusable[name] ?? entry["name"].expected("the name of a volume in the pod")
+    }
+    guard volume.source.isBlock != !isBlock else {
+      throw entry["name"].expected("a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
+    }
+    return volume
   }
 }

@@ -24,7 +24,13 @@ public struct VolumeContents: Hashable, Sendable {
     case disk
     /// A folder in memory that begins empty.
     case memory(bytesMax: Int64?)
+    /// A hugetlbfs file system.
+    case hugePages(pageBytes: Int64, bytesMax: Int64?)
     case host(HostPath)
+    /// The files of an image, read-only. The lowest layer comes first.
+    case image(layers: [String])
+    /// An NFS or CSI volume, which has been mounted in a step of its own.
+    case external
     /// Files that the node keeps up to date, in memory, by their relative paths.
     case files([ExactString: File])
   }
@@ -58,6 +64,18 @@ public struct HostPath: Hashable, Sendable {
   public var kind: Kind
   /// Nil where its files keep their group, whatever `fsGroup` says.
   public var groupChange: GroupChange?
+  /// The mount settings of a `local` PersistentVolume in the mode `Filesystem`.
+  public var fileSystem: FileSystem?
+  /// Whether it is a PersistentVolume in the mode `Block`.
+  var isBlockVolume = false
+
+  /// How to mount a `local` PersistentVolume, whose path is a directory or a block device.
+  public struct FileSystem: Hashable, Sendable {
+    /// Empty for the default.
+    public let type: String
+    public let options: [String]
+    public let isReadOnly: Bool
+  }
 
   /// The kind of file that must be there (core/v1 HostPathType).
   public enum Kind: String, Sendable {

@@ -1,3 +1,5 @@
+import Base
+import ImageStoreCore
 import JSON
 import Objects
 
@@ -5,71 +7,99 @@ import Objects
 enum VolumeSource: Hashable, Sendable {
   case fixed(VolumeContents.Backing)
   case projected([Projection])
-  /// A claim that cannot be used yet, with the reason.
+  case image(reference: String, ImageRequest.Policy)
+  indirect case external(MountRequest)
+  /// A volume that cannot be used yet, with the reason.
   case pending(String)
 
-  /// `pod` is the desired value, in which the dispatcher tells the volumes behind claims.
+  /// `pod` is the desired value, to which the dispatcher has added the volumes of the claims.
   init(_ volume: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
-    // Kubernetes takes a volume without a source for an emptyDir.
+    // Kubernetes treats a volume without a source as an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
-    let source = volume[kind]
+    let (source, own) = (volume[kind], try volume["name"].requiredText())
     switch kind {
     case "emptyDir": self = .fixed(try Self.emptyFolder(source, of: pod))
     case "hostPath": self = .fixed(.host(try HostPath(source)))
+    case "image":
+      let policy = try source["pullPolicy"].text().flatMap(ImageRequest.Policy.init)
+      self = .image(reference: try source["reference"].requiredText(), policy ?? .ifNotPresent)
+    case "nfs", "csi": try self.init(external: volume, volume: own, persistent: nil, pod, name)
     case "persistentVolumeClaim":
-      try self.init(claim: source["claimName"].requiredText(), source, of: pod)
-    case "ephemeral":
-      try self.init(claim: "\(name.name)-\(volume["name"].requiredText())", source, of: pod)
+      try self.init(claim: source["claimName"].requiredText(), source, volume: own, pod, name)
+    case "ephemeral": try self.init(claim: "\(name.name)-\(own)", source, volume: own, pod, name)
     case "configMap", "secret", "downwardAPI", "projected":
       let spec = PodReader(pod["spec"], path: "spec")
       self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
     default: throw .notHonoured(fields: [source.path])
-    }
-    // In a user namespace the host's files would all belong to nobody.
-    if case .fixed(.host) = self, pod["spec"]?["hostUsers"]?.bool == false {
-      throw .notHonoured(fields: ["\(source.path) with spec.hostUsers"])
     }
   }
 
   private static func emptyFolder(
     _ source: PodReader, of pod: JSONValue
   ) throws(PodError) -> VolumeContents.Backing {
+    let spec = PodReader(pod["spec"], path: "spec")
+    let ownLimit = try StorageLimits.limit("sizeLimit", of: source)?.value
     switch try source["medium"].text() ?? "" {
     case "": return .disk
     case "Memory":
       // Its files count as the pod's memory, so a program must not be shown more room than that.
-      let podLimit = try PodResources(PodReader(pod["spec"], path: "spec")).total.limits.memoryBytes
-      let ownLimit = try StorageLimits.limit("sizeLimit", of: source)?.value
+      let podLimit = try PodResources(spec).total.limits.memoryBytes
       return .memory(bytesMax: [podLimit, ownLimit].compactMap(\.self).min())
+    case let medium where medium.hasPrefix(bytes: "HugePages"):
+      let size = try HugePages.pageBytes(ofMedium: source["medium"], in: spec)
+      return .hugePages(pageBytes: size, bytesMax: ownLimit)
     default: throw .notHonoured(fields: [source.path + ".medium"])
     }
   }
 
-  private init(claim name: String, _ source: PodReader, of pod: JSONValue) throws(PodError) {
-    let claim = PodReader(pod["claims"]?[name], path: "claims.\(name)")
-    guard let volume = try claim["volume"].text() else {
+  private init(
+    external spec: PodReader, volume: String, persistent: String?, _ pod: JSONValue, _ name: PodName
+  ) throws(PodError) {
+    do throws(PodError) {
+      self = .external(
+        try MountRequest(spec, volume: volume, persistent: persistent, of: pod, name: name))
+    } catch .absent(let reason) {
+      self = .pending(reason)
+    }
+  }
+
+  private init(
+    claim claimName: String, _ source: PodReader, volume: String, _ pod: JSONValue, _ name: PodName
+  ) throws(PodError) {
+    let claim = PodReader(pod["claims"]?[claimName], path: "claims.\(claimName)")
+    guard let persistent = try claim["volume"].text() else {
       self = .pending(
-        try claim["problem"].text() ?? "persistentvolumeclaim \"\(name)\" is not bound")
+        try claim["problem"].text() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
       return
     }
-    let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(volume): spec")
-    let others = spec.memberNames.filter { $0 != "hostPath" && $0 != "local" }
-    guard others.isEmpty else { throw .notHonoured(fields: others.map { "\(spec.path).\($0)" }) }
-    guard spec["local"].isPresent else {
+    let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(persistent): spec")
+    let known: Set<String> =
+      spec["hostPath"].isPresent
+      ? ["hostPath"] : ["csi", "local", "nfs", "mountOptions", "volumeMode"]
+    let others = spec.fields(besides: known)
+    guard others.isEmpty else { throw .notHonoured(fields: others) }
+    if spec["hostPath"].isPresent {
       self = .fixed(.host(try HostPath(spec["hostPath"])))
-      return
+    } else if spec["local"].isPresent {
+      self = .fixed(
+        .host(try HostPath(local: spec, isReadOnly: source.value["readOnly"] == true, pod)))
+    } else {
+      try self.init(external: spec, volume: volume, persistent: persistent, pod, name)
     }
-    var local = try HostPath(spec["local"])
-    local.kind = .folder
-    if source.value["readOnly"]?.bool != true {
-      let context = PodReader(pod["spec"], path: "spec")["securityContext"]
-      local.groupChange = try context["fsGroupChangePolicy"].word() ?? .always
-    }
-    self = .fixed(.host(local))
   }
 
   var projections: [Projection] {
     if case .projected(let projections) = self { projections } else { [] }
+  }
+
+  /// Whether the volume is a block device; nil while that is not known.
+  var isBlock: Bool? {
+    switch self {
+    case .fixed(.host(let host)): host.isBlockVolume
+    case .external(let request): request.isBlock
+    case .fixed, .projected, .image: false
+    case .pending: nil
+    }
   }
 }
 
@@ -80,5 +110,20 @@ extension HostPath {
       throw source["path"].expected("an absolute path")
     }
     self.init(path, try source["type"].word() ?? .unchecked)
+  }
+
+  /// Reads the spec of a `local` PersistentVolume.
+  fileprivate init(local spec: PodReader, isReadOnly: Bool, _ pod: JSONValue) throws(PodError) {
+    try self.init(spec["local"])
+    isBlockVolume = spec.value["volumeMode"] == "Block"
+    kind = isBlockVolume ? .blockDevice : .folder
+    guard !isBlockVolume else { return }
+    fileSystem = FileSystem(
+      type: try spec["local"]["fsType"].text() ?? "", options: try spec["mountOptions"].texts(),
+      isReadOnly: isReadOnly)
+    if !isReadOnly {
+      let context = PodReader(pod["spec"], path: "spec")["securityContext"]
+      groupChange = try context["fsGroupChangePolicy"].word() ?? .always
+    }
   }
 }

@@ -54,9 +54,11 @@ final class RuncDriver: ContainerDriver {
     }
     try cgroups.ensure(pod.orders.resources)
     try cgroups.limitPIDs(to: pod.orders.pidsMax)
+    try cgroups.limitHugePages(of: spec.name, to: oci.hugePages)
+    let volumes = VolumeDirectories(context.folder)
     try bundle.make(
       spec, in: sandbox, quality: pod.orders.oomQuality,
-      mounts: VolumeDirectories(context.folder).bind(oci.mounts, container: spec.name) + ownMounts,
+      mounts: volumes.bind(oci.mounts, container: spec.name, users: sandbox.users) + ownMounts,
       processNamespace: namespaceOwner(in: sandbox, pod.record).map { "/proc/\($0)/ns/pid" })
     let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in

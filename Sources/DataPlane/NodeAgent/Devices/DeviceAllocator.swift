@@ -1,0 +1,96 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// Allocates devices to containers. Every call blocks.
+///
+/// The file `devices` in a pod's directory has the pod's allocations. It is written before a
+/// container can use them, and removed after the pod's containers, so no two pods share a device.
+final class DeviceAllocator: Sendable {
+  private let node: NodeDirectory
+  private let kubelet: KubeletDirectory
+  private let plugins: DevicePlugins
+  private let client: PluginClient
+  /// Held from reading the allocations until a new one is written.
+  private let lock = Guarded(false)
+
+  init(
+    _ node: NodeDirectory, kubelet: KubeletDirectory, plugins: DevicePlugins, client: PluginClient
+  ) {
+    (self.node, self.kubelet, self.plugins, self.client) = (node, kubelet, plugins, client)
+  }
+
+  /// Prepares the devices for one start of a container.
+  func allocate(_ request: DeviceRequest, for pod: PodDirectory) throws(HostFailure)
+    -> ContainerEdits
+  {
+    var edits = ContainerEdits()
+    for resource in plugins.resources.intersection(request.counts.keys).sorted() {
+      let allocation = try lock.with { _ throws(HostFailure) -> DeviceAllocation in
+        try self.allocation(of: resource, request, for: pod)
+      }
+      if allocation.requiresPreStart, case let plugin = try plugins.plugin(for: resource),
+        let call = plugin.preStartCall(allocation.ids)
+      {
+        try client.send(call, to: plugin.socket)
+      }
+      edits.append(try allocation.edits(onHost: kubelet.onHost, specs: Self.readSpecs))
+    }
+    return edits
+  }
+
+  /// Frees the devices of a pod whose containers have been removed.
+  static func release(_ pod: PodDirectory) throws(HostFailure) {
+    try trying(to: "remove \(file(of: pod))") { () throws(Errno) in
+      _ = try unless(.notFound) { () throws(Errno) in try Files.remove(file(of: pod)) }
+    }
+  }
+
+  private func allocation(of resource: String, _ request: DeviceRequest, for pod: PodDirectory)
+    throws(HostFailure) -> DeviceAllocation
+  {
+    let boot = try trying(to: "read the boot ID") { () throws(Errno) in try HostIdentity.boot() }
+    let own = try Self.allocations(of: pod)
+    let earlier = own.first { $0.container == request.container && $0.resource == resource }
+    if let earlier, earlier.boot == boot { return earlier }
+    let plugin = try plugins.plugin(for: resource)
+    let others = try node.pods().filter { $0.uid != pod.uid }.map(Self.allocations)
+    let choice = try DeviceChoice(
+      of: resource, for: request, among: plugin.devices, own: own, others: Array(others.joined()))
+    var preferred: [String] = []
+    if let call = plugin.preferenceCall(for: choice) {
+      preferred = try DevicePlugin.preferredIDs(client.send(call, to: plugin.socket))
+    }
+    let ids = choice.ids(preferring: preferred)
+    let allocation = DeviceAllocation(
+      of: ids, for: choice, by: plugin,
+      response: try client.send(plugin.allocateCall(ids), to: plugin.socket), boot: boot)
+    let bytes = DeviceAllocation.encode(own.filter { $0 != earlier } + [allocation])
+    try trying(to: "write \(Self.file(of: pod))") { () throws(Errno) in
+      try Files.replace(Self.file(of: pod), with: bytes)
+    }
+    return allocation
+  }
+
+  private static func file(of pod: PodDirectory) -> String { pod.path + "/devices" }
+
+  private static func allocations(of pod: PodDirectory) throws(HostFailure) -> [DeviceAllocation] {
+    try readStateFile(file(of: pod), DeviceAllocation.decode) ?? []
+  }
+
+  private static func readSpecs() throws(HostFailure) -> CDISpecs {
+    var specs = CDISpecs()
+    for directory in CDISpecs.directories where Files.exists(directory) {
+      try trying(to: "read the CDI files in \(directory)") { () throws(Errno) in
+        for name in try Files.list(directory).sorted()
+        where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
+          let bytes = try unless(.notFound) { () throws(Errno) in
+            try Files.read("\(directory)/\(name)")
+          }
+          if let bytes { specs.add(bytes, file: name, in: directory) }
+        }
+      }
+    }
+    return specs
+  }
+}

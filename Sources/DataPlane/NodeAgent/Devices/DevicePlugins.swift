@@ -1,0 +1,57 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+import Objects
+
+/// The resources that device plugins provide. Calls block, except for `resources`.
+///
+/// The names are stored on disk. After a restart, a pod must wait for the plugin instead of
+/// starting without its devices.
+final class DevicePlugins: Sendable {
+  private let file: String
+  private let known: Guarded<Set<String>>
+  /// Serializes the writes of `file`.
+  private let writing = Guarded(false)
+  private let client: PluginClient
+  private let watches: LoopBound<DeviceWatches>
+
+  init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DeviceWatches>) throws(Errno)
+  {
+    let file = node.path + "/device-resources"
+    let text = try unless(.notFound) { () throws(Errno) in try Files.read(file).text }
+    known = Guarded(Set((text ?? "").split(byte: "\n").map(String.init)))
+    (self.file, self.client, self.watches) = (file, client, watches)
+  }
+
+  var resources: Set<String> { known.with { $0 } }
+
+  func connect(resource: String, socket: String) throws(HostFailure) {
+    guard resource.contains(byte: "/"), !resource.contains(bytes: "kubernetes.io/"),
+      NameSyntax.qualifiedNameComplaints(resource).isEmpty
+    else { throw HostFailure("\"\(resource)\" is not the name of an extended resource") }
+    let plugin = DevicePlugin(
+      socket: socket, options: try client.send(DevicePlugin.optionsCall, to: socket))
+    try writing.with { _ throws(HostFailure) in
+      guard !resources.contains(resource) else { return }
+      let text = resources.union([resource]).sorted().map { $0 + "\n" }.joined()
+      try trying(to: "write \(file)") { () throws(Errno) in
+        try Files.replace(file, with: Bytes(text))
+      }
+      known.with { _ = $0.insert(resource) }
+    }
+    client.loop.submit { [watches] in watches.value.watch(plugin, for: resource) }
+  }
+
+  /// Returns the plugin with its current devices. Throws if it is not connected.
+  func plugin(for resource: String) throws(HostFailure) -> DevicePlugin {
+    let plugin: DevicePlugin? = try client.wait { [watches] in
+      $0(watches.value.plugin(for: resource))
+    }
+    guard let plugin else {
+      throw HostFailure(
+        "the device plugin for \(resource) is not registered; check that it is running")
+    }
+    return plugin
+  }
+}

@@ -1,0 +1,129 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// A node's `/var/lib/kubelet`, which has the sockets of plugins and the mounts of their volumes.
+///
+/// One node on a host uses the real directory, unless a kubelet does. Any other node has its own in
+/// the node's directory, and its pods get that one for `hostPath` volumes in `/var/lib/kubelet`.
+struct KubeletDirectory: Sendable {
+  /// The directory on the host.
+  let path: String
+
+  private static let subdirectories = [
+    "device-plugins", "plugins", "plugins_registry", "pod-resources", "pods",
+  ]
+  /// Every kubelet on Linux writes this file at startup, including the kubelet in k3s.
+  static let stateFile = KubeletPath.root + "/cpu_manager_state"
+  /// A link to the directory of the node that uses the real directory.
+  private static let ownerLink = KubeletPath.root + "/keelson-node"
+
+  static var isUsedByKubelet: Bool { Files.exists(stateFile) }
+
+  init(of node: NodeDirectory) {
+    path = Files.exists(node.kubeletPath) ? node.resolved.kubeletPath : KubeletPath.root
+  }
+
+  var isPrivate: Bool { path != KubeletPath.root }
+
+  /// Translates a path that a pod or a plugin has named.
+  func onHost(_ name: String) -> String {
+    isPrivate ? KubeletPath.suffix(of: name).map { path + $0 } ?? name : name
+  }
+
+  func contains(hostPath: String) -> Bool { (hostPath + "/").hasPrefix(bytes: path + "/") }
+
+  /// Makes the directory a shared mount, unless it is on one, so that the mounts of a CSI driver's
+  /// container reach the host. Call it before mounting anything there, which it would hide.
+  func share() throws(HostFailure) {
+    // The agent and several pod supervisors may do this at the same time.
+    let lock = try trying(to: "lock \(path)") { () throws(Errno) in
+      let file = try Files.open(path, [.read, .folder])
+      try file.lock()
+      return file
+    }
+    defer { extendLifetime(lock) }
+    let propagation = BindMount.Propagation.bidirectional
+    guard (try? propagation.require(at: path)) == nil else { return }
+    if !Mounts.isMountPoint(path) {
+      try trying(to: "create \(bindMark)") { () throws(Errno) in
+        try Files.open(bindMark, [.write, .create]).close()
+      }
+    }
+    try propagation.enable(at: path)
+  }
+
+  /// Exists if `share` has bound the directory onto itself, as opposed to an administrator.
+  private var bindMark: String { path + "/.keelson-bind" }
+
+  /// Undoes `share`, unless the directory belongs to another node.
+  func unshare(for node: NodeDirectory) throws(HostFailure) {
+    guard Files.exists(bindMark),
+      isPrivate || (try? Files.linkTarget(Self.ownerLink)) == node.resolved.path
+    else { return }
+    try trying(to: "unmount \(path)") { () throws(Errno) in
+      try Mounts.detach(path)
+      try Files.remove(bindMark)
+    }
+  }
+
+  /// Removes a former mount point and the directories that it leaves empty. It never removes a
+  /// volume's files, and throws if something is still mounted there.
+  func removeMountPoint(_ name: String) throws(HostFailure) {
+    let target = onHost(name)
+    try trying(to: "remove the mount point \(target)") { () throws(Errno) in
+      do throws(Errno) {
+        try Files.removeFolder(target)
+      } catch .notFolder {
+        try Files.remove(target)
+      } catch .notFound, .folderNotEmpty {
+        // Some drivers remove the mount point, and some leave files in it.
+      }
+    }
+    // The directories of CSI drivers are shared by volumes, and may be needed again at any moment.
+    var parent = Files.folder(of: target)
+    let isOfPod = target.hasPrefix(bytes: path + "/pods/")
+    while parent != path + "/pods", (try? Files.removeFolder(parent)) != nil, isOfPod {
+      parent = Files.folder(of: parent)
+    }
+  }
+
+  /// Chooses the node's directory, if that has not been done yet, and creates what is missing.
+  static func create(for node: NodeDirectory, logger: Logger) throws(Errno) -> KubeletDirectory {
+    if !Files.exists(node.kubeletPath), try !isHostDirectoryUsable(by: node.resolved) {
+      try Files.makeFolders(node.kubeletPath, mode: 0o755)
+      logger.info(
+        "\(KubeletPath.root) is in use or not writable; this node's pods get a separate directory",
+        ["directory": node.kubeletPath])
+    }
+    let directory = KubeletDirectory(of: node)
+    for name in subdirectories { try Files.makeFolders("\(directory.path)/\(name)", mode: 0o750) }
+    return directory
+  }
+
+  private static func isHostDirectoryUsable(by node: NodeDirectory) throws(Errno) -> Bool {
+    do throws(Errno) {
+      return try claim(for: node)
+    } catch .noSpace, .quotaExceeded {
+      // The choice is permanent, so it must not depend on a full disk.
+      throw .noSpace
+    } catch {
+      return false
+    }
+  }
+
+  /// Returns whether the node has the real directory. A node that was deleted gives it up.
+  private static func claim(for node: NodeDirectory) throws(Errno) -> Bool {
+    try PodLogs.makePublicDirectory(KubeletPath.root)
+    let lock = try Files.open(KubeletPath.root, [.read, .folder])
+    defer { extendLifetime(lock) }
+    try lock.lock()
+    if Files.exists(ownerLink) { return try Files.linkTarget(ownerLink) == node.path }
+    guard !isUsedByKubelet else { return false }
+    try unless(.notFound) { () throws(Errno) in try Files.remove(ownerLink) }
+    try Files.makeLink(ownerLink, to: node.path)
+    try lock.sync()
+    return true
+  }
+}

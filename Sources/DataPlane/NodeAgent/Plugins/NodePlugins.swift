@@ -1,0 +1,91 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+import Objects
+
+/// Runs the pod operations that depend on other systems: NFS servers, CSI drivers and device
+/// plugins. Use it only on the loop's thread.
+final class NodePlugins {
+  /// Called when the drivers or the devices have changed.
+  var onChange: () -> Void = {} {
+    didSet { (registry.onChange, watches.onChange) = (onChange, onChange) }
+  }
+  let volumes: ExternalVolumes
+  /// Each operation may wait for minutes, so there are enough threads for all pods of a node.
+  let workers: WorkerPool
+  private let devices: DevicePlugins
+  private let watches: DeviceWatches
+  private let allocator: DeviceAllocator
+  private let registry: PluginRegistry
+  private let registration: DeviceRegistration
+  private let loop: EventLoop
+
+  init(_ node: NodeDirectory, apiServer: APIServerClient, loop: EventLoop, logger: Logger)
+    throws(Errno)
+  {
+    self.loop = loop
+    let (kubelet, client) = (
+      try KubeletDirectory.create(for: node, logger: logger), PluginClient(loop: loop)
+    )
+    workers = try WorkerPool(threads: 256)
+    watches = DeviceWatches(client: client, logger: logger)
+    devices = try DevicePlugins(node, client: client, watches: LoopBound(watches, on: loop))
+    allocator = DeviceAllocator(node, kubelet: kubelet, plugins: devices, client: client)
+    registry = PluginRegistry(
+      kubelet, client: client, devices: devices, workers: workers, logger: logger)
+    let services = CSIServices(
+      client: client, registry: LoopBound(registry, on: loop),
+      apiServer: LoopBound(apiServer, on: loop))
+    volumes = ExternalVolumes(node, kubelet: kubelet, services: services)
+    registration = try DeviceRegistration(
+      kubelet, plugins: devices, workers: workers, loop: loop, logger: logger)
+    try registry.start()
+  }
+
+  func close() {
+    registry.close()
+    registration.close()
+    watches.close()
+  }
+
+  /// Adds the drivers and the devices to the node's report.
+  func describe(in report: inout NodeReport) {
+    report.csiDrivers = registry.csiDrivers?.values.sorted { $0.name < $1.name }
+    for resource in devices.resources { report.devices[resource] = watches.count(of: resource) }
+  }
+
+  func mount(_ request: MountRequest, completion: @escaping (HostFailure?) -> Void) {
+    run({ [volumes] () throws(HostFailure) in try volumes.mount(request) }) { result in
+      if case .failure(let failure) = result { completion(failure) } else { completion(nil) }
+    }
+  }
+
+  func measure(_ request: MountRequest, completion: @escaping (VolumeStats?) -> Void) {
+    loop.offload(to: workers, { [volumes] in volumes.measure(request) }, completion: completion)
+  }
+
+  func carryOut(
+    _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
+  ) {
+    loop.offload(
+      to: workers, { [volumes] in volumes.carryOut(order, forVolume: name) }, completion: completion
+    )
+  }
+
+  func allocate(
+    _ request: DeviceRequest, for pod: PodDirectory,
+    completion: @escaping (Result<ContainerEdits, HostFailure>) -> Void
+  ) {
+    run(
+      { [allocator] () throws(HostFailure) in try allocator.allocate(request, for: pod) },
+      then: completion)
+  }
+
+  private func run<Value: Sendable>(
+    _ work: @escaping @Sendable () throws(HostFailure) -> Value,
+    then completion: @escaping (Result<Value, HostFailure>) -> Void
+  ) {
+    loop.offload(to: workers, { Result(catching: work) }, completion: completion)
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import NodeAgentCore
+import Transport
+
+/// Makes blocking gRPC calls to plugins, from worker threads. Each call has its own connection, so
+/// a plugin that restarts needs no handling.
+struct PluginClient: Sendable {
+  let loop: EventLoop
+
+  /// Returns a client for a plugin's socket. Use it only on the loop's thread.
+  func connection(to socket: String) -> GRPCClient {
+    var endpoint = Endpoint(host: "localhost", port: 80)
+    endpoint.socketPath = socket
+    var settings = GRPCClientSettings()
+    // Go's servers close a connection that is pinged more often than every five minutes.
+    settings.keepAliveInterval = .seconds(3600)
+    settings.channel.connectTimeout = .seconds(10)
+    settings.messageBytesMax = 16 << 20
+    return GRPCClient(endpoint, loop: loop, settings: settings)
+  }
+
+  /// Returns the response. The status `tolerated` counts as an empty response.
+  @discardableResult
+  func send(_ call: PluginCall, to socket: String, tolerating tolerated: GRPCStatusCode? = nil)
+    throws(HostFailure) -> PluginMessage
+  {
+    let result: Result<Bytes, GRPCCallError> = try wait { finish in
+      let client = connection(to: socket)
+      client.unary(Bytes("/" + call.method), call.request.encoded, timeout: call.timeout) {
+        result in
+        loop.submitLocally { client.close() }
+        finish(result)
+      }
+    }
+    switch result {
+    case .success(let response): return try PluginMessage(decoding: response)
+    case .failure(.status(let status)) where status.code == tolerated?.rawValue:
+      return PluginMessage()
+    case .failure(let error):
+      let method = call.method.split(byte: "/").last ?? ""
+      throw HostFailure("\(method) failed: \(Self.describe(error, socket: socket))")
+    }
+  }
+
+  /// Runs `start` on the loop, and waits for its result.
+  func wait<Value: Sendable>(for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void)
+    throws(HostFailure) -> Value
+  {
+    try trying(to: "wait for a response") { () throws(Errno) in try loop.wait(for: start) }
+  }
+
+  private static func describe(_ error: GRPCCallError, socket: String) -> String {
+    switch error {
+    case .status(let status):
+      let code = GRPCStatusCode(rawValue: status.code).map { "\($0)" } ?? "\(status.code)"
+      return "\(status.message.truncated(bytesMax: 1024)) (\(code))"
+    case .unreachable: return "cannot connect to \(socket); check that the plugin is running"
+    case .deadlineExceeded: return "the plugin did not respond in time"
+    case .notProcessed, .lost, .cancelled: return "the connection to the plugin was lost"
+    }
+  }
+}

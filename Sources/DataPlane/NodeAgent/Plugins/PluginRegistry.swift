@@ -1,0 +1,172 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// Registers the plugins that have a socket in `plugins_registry`, and unregisters those whose
+/// socket is removed. Use it only on the loop's thread.
+final class PluginRegistry {
+  var onChange: () -> Void = {}
+  private let kubelet: KubeletDirectory
+  private let client: PluginClient
+  private let devices: DevicePlugins
+  private let workers: WorkerPool
+  private let logger: Logger
+  private var watch: DirectoryWatchSource?
+  private var retry: LoopTimer?
+  private var sockets: [Registration: State] = [:]
+  /// The sockets that existed at the start and have not been tried yet.
+  private var initial: Set<Registration> = []
+  private var waiters: [() -> Void] = []
+
+  /// A socket file. A plugin that restarts creates another one at the same path.
+  private struct Registration: Hashable {
+    let path: String
+    let inode: UInt64
+    let modifiedNanoseconds: Int64
+  }
+
+  private enum State {
+    case registering(failures: Int)
+    case failed(failures: Int, retryAt: Instant)
+    /// The driver is nil for a device plugin.
+    case registered(CSIDriver?)
+  }
+
+  private static let backoff = RestartBackoff(base: .milliseconds(250), longest: .seconds(120))
+
+  init(
+    _ kubelet: KubeletDirectory, client: PluginClient, devices: DevicePlugins, workers: WorkerPool,
+    logger: Logger
+  ) {
+    (self.kubelet, self.client, self.devices) = (kubelet, client, devices)
+    (self.workers, self.logger) = (workers, logger)
+  }
+
+  func start() throws(Errno) {
+    watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scan() }
+    scan()
+    initial = Set(sockets.keys)
+  }
+
+  func close() {
+    watch.take()?.close()
+    if let timer = retry.take() { client.loop.cancel(timer) }
+  }
+
+  /// The CSI drivers by name; nil until each initial socket has been tried. While a driver is being
+  /// replaced, the newer socket counts.
+  var csiDrivers: [String: CSIDriver]? {
+    guard initial.isEmpty else { return nil }
+    var drivers: [String: CSIDriver] = [:]
+    let ordered = sockets.sorted { $0.key.modifiedNanoseconds < $1.key.modifiedNanoseconds }
+    for case (_, .registered(let driver?)) in ordered { drivers[driver.name] = driver }
+    return drivers
+  }
+
+  /// Finds a driver, after the initial sockets have been tried.
+  func driver(named name: String, completion: @escaping (CSIDriver?) -> Void) {
+    if let csiDrivers { return completion(csiDrivers[name]) }
+    waiters.append { [weak self] in completion(self?.csiDrivers?[name]) }
+  }
+
+  private func scan() {
+    guard watch != nil else { return }
+    let found = Set(find(in: kubelet.onHost(KubeletPath.registry), depth: 0))
+    let hasRemoved = !found.isSuperset(of: sockets.keys)
+    sockets = sockets.filter { found.contains($0.key) }
+    var next: Instant?
+    for socket in found {
+      switch sockets[socket] {
+      case nil: register(socket, failures: 0)
+      case .failed(let failures, let due) where due <= Machine.now():
+        register(socket, failures: failures)
+      case .failed(_, let due): next = min(next ?? due, due)
+      case .registering, .registered: break
+      }
+    }
+    if let timer = retry.take() { client.loop.cancel(timer) }
+    retry = next.map { due in
+      client.loop.schedule(after: max(.zero, due - Machine.now())) { [weak self] in
+        self?.retry = nil
+        self?.scan()
+      }
+    }
+    if hasRemoved { onChange() }
+  }
+
+  /// Returns the sockets in a directory and its subdirectories, and watches those directories.
+  private func find(in directory: String, depth: Int) -> [Registration] {
+    // A directory that cannot be read has just been removed, or has no usable sockets.
+    guard depth < 4, (try? watch?.add(directory, writes: true)) != nil,
+      let names = try? Files.list(directory)
+    else { return [] }
+    return names.filter { !$0.hasPrefix(bytes: ".") }.flatMap { name -> [Registration] in
+      let path = "\(directory)/\(name)"
+      guard let status = try? Files.status(path, followLinks: false) else { return [] }
+      if status.kind == .folder { return find(in: path, depth: depth + 1) }
+      let socket = Registration(
+        path: path, inode: status.inode, modifiedNanoseconds: status.modifiedNanoseconds)
+      return status.kind == .socket ? [socket] : []
+    }
+  }
+
+  private func register(_ socket: Registration, failures: Int) {
+    sockets[socket] = .registering(failures: failures)
+    let (client, kubelet, devices) = (client, kubelet, devices)
+    let work: @Sendable () -> Result<CSIDriver?, HostFailure> = {
+      Result { () throws(HostFailure) in
+        try PluginRegistry.handshake(at: socket.path, client, kubelet, devices)
+      }
+    }
+    client.loop.offload(
+      to: workers, { work() }, completion: { [weak self] in self?.finish(socket, $0) })
+  }
+
+  private func finish(_ socket: Registration, _ result: Result<CSIDriver?, HostFailure>) {
+    let isLastInitial = initial.remove(socket) != nil && initial.isEmpty
+    var isRegistered = false
+    switch (sockets[socket], result) {
+    case (.registering, .success(let driver)):
+      (sockets[socket], isRegistered) = (.registered(driver), true)
+      logger.info("registered a plugin", ["socket": socket.path])
+    case (.registering(let failures), .failure(let failure)):
+      let delay = Self.backoff.delay(streak: failures + 1)
+      sockets[socket] = .failed(failures: failures + 1, retryAt: Machine.now() + delay)
+      // The first attempt can come before the plugin listens.
+      if failures == 1 {
+        logger.warn(
+          "failed to register a plugin", ["socket": socket.path, "error": failure.message])
+      }
+    default: break
+    }
+    scan()
+    if isRegistered || isLastInitial { onChange() }
+    while initial.isEmpty, let waiter = waiters.popLast() { waiter() }
+  }
+
+  /// Asks a plugin what it is, and tells it the result. Blocks the thread.
+  private static func handshake(
+    at socket: String, _ client: PluginClient, _ kubelet: KubeletDirectory, _ devices: DevicePlugins
+  ) throws(HostFailure) -> CSIDriver? {
+    let response = try client.send(PluginInfo.call, to: socket)
+    var driver: CSIDriver?
+    do throws(HostFailure) {
+      let info = try PluginInfo(response)
+      let endpoint = info.endpoint.isEmpty ? socket : kubelet.onHost(info.endpoint)
+      switch info.kind {
+      case .device: try devices.connect(resource: info.name, socket: endpoint)
+      case .csi:
+        driver = try CSIDriver(
+          name: info.name, socket: endpoint, info: client.send(CSIDriver.infoCall, to: endpoint),
+          capabilities: client.send(CSIDriver.capabilitiesCall, to: endpoint))
+      }
+    } catch {
+      // A registrar exits when it is notified of a failure, so its response is not needed.
+      _ = try? client.send(PluginInfo.notification(of: error), to: socket)
+      throw error
+    }
+    try client.send(PluginInfo.notification(of: nil), to: socket)
+    return driver
+  }
+}

@@ -1,0 +1,36 @@
+import EventLoop
+import NodeAgentCore
+import Objects
+
+/// Blocking access, from worker threads, to what CSI calls need from the agent's loop.
+struct CSIServices: Sendable {
+  let client: PluginClient
+  let registry: LoopBound<PluginRegistry>
+  let apiServer: LoopBound<APIServerClient>
+
+  func driver(of volume: CSIVolumeID) throws(HostFailure) -> CSIDriver {
+    let driver: CSIDriver? = try client.wait {
+      registry.value.driver(named: volume.driver, completion: $0)
+    }
+    guard let driver else {
+      throw HostFailure(
+        "driver name \(volume.driver) not found in the list of registered CSI drivers; check that "
+          + "its node plugin is running on this node")
+    }
+    return driver
+  }
+
+  /// Returns the data of a Secret. It is read for each call and never stored on the node.
+  func secrets(_ key: ObjectKey?) throws(HostFailure) -> [String: String] {
+    guard let key else { return [:] }
+    return try client.wait { apiServer.value.secret(key, completion: $0) }.get()
+  }
+
+  func tokens(_ requests: [TokenRequest]) throws(HostFailure) -> [TokenRequest: AccountToken] {
+    var tokens: [TokenRequest: AccountToken] = [:]
+    for request in requests {
+      tokens[request] = try client.wait { apiServer.value.token(request, completion: $0) }.get()
+    }
+    return tokens
+  }
+}

@@ -1,0 +1,210 @@
+import Base
+import HTTP
+import Linux
+import NodeAgentCore
+import Objects
+
+/// Mounts and unmounts NFS and CSI volumes. Every call blocks, and can be interrupted and repeated.
+///
+///     NodeStageVolume --> NodePublishVolume --> NodeUnpublishVolume --> NodeUnstageVolume
+///     for the first pod   for each pod          at the pod's teardown   for the order `release`
+///
+/// The mount points are in the kubelet's directory. A pod's directory has only links to them, so
+/// removing it cannot reach a volume's files.
+final class ExternalVolumes: Sendable {
+  private let node: NodeDirectory
+  private let kubelet: KubeletDirectory
+  private let services: CSIServices
+  /// By the name of the order. CSI allows one call at a time for a volume, so each has a lock.
+  private let states = Guarded([String: Guarded<State>]())
+
+  /// What this process has done with a CSI volume.
+  private struct State {
+    var isStaged = false
+    /// By mount point.
+    var published: [String: MountRequest] = [:]
+  }
+
+  init(_ node: NodeDirectory, kubelet: KubeletDirectory, services: CSIServices) {
+    (self.node, self.kubelet, self.services) = (node, kubelet, services)
+  }
+
+  private func withState<Value: Sendable>(
+    of attachment: String?, _ body: (inout State) throws(HostFailure) -> Value
+  ) throws(HostFailure) -> Value {
+    let state = states.with { states -> Guarded<State> in
+      let state = attachment.flatMap { states[$0] } ?? Guarded(State())
+      if let attachment { states[attachment] = state }
+      return state
+    }
+    return try state.with(body)
+  }
+
+  // MARK: - Mounting
+
+  func mount(_ request: MountRequest) throws(HostFailure) {
+    let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
+    var target = HostPath(kubelet.onHost(request.target), request.isBlock ? .blockDevice : .folder)
+    try kubelet.share()
+    let record = { () throws(HostFailure) in
+      let record = MountRecord(path: request.target, of: request.csi)
+      try MountRecords(of: pod).write(record, as: request.volumes.first ?? "")
+    }
+    switch request.source {
+    case .nfs(let export):
+      try NFSMount.checkHost()
+      try record()
+      try NFSMount(path: target.path)
+        .mount(export, options: request.options, isReadOnly: request.isReadOnly)
+    case .csi(let volume):
+      // Without a record, a pod whose driver is missing can be deleted.
+      let driver = try services.driver(of: volume.id)
+      try withState(of: volume.attachment) { state throws(HostFailure) in
+        if !state.isStaged { try stage(volume, request, by: driver) }
+        state.isStaged = true
+        try publish(volume, request, by: driver, recording: record)
+        state.published[request.target] = request
+      }
+      if volume.allowsGroupChange, !driver.has(.mountGroup), !request.isReadOnly, !request.isBlock {
+        target.groupChange = request.groupChange
+      }
+    }
+    try VolumeDirectories(pod).link(request.volumes, to: target, group: request.group)
+  }
+
+  private func stage(_ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver)
+    throws(HostFailure)
+  {
+    guard let path = driver.stagingPath(of: volume, request), let name = volume.attachment else {
+      return
+    }
+    let call = driver.stage(volume, request, secrets: try services.secrets(volume.stageSecret))
+    try MountRecords(of: node).write(MountRecord(path: path, of: volume), as: name)
+    try makeDirectory(path)
+    try services.client.send(call, to: driver.socket)
+  }
+
+  private func publish(
+    _ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver,
+    recording record: () throws(HostFailure) -> Void
+  ) throws(HostFailure) {
+    let call = driver.publish(
+      volume, request, secrets: try services.secrets(volume.publishSecret),
+      tokens: try services.tokens(volume.tokens))
+    try record()
+    // The driver creates the mount point itself.
+    try makeDirectory(Files.folder(of: request.target))
+    try services.client.send(call, to: driver.socket)
+  }
+
+  private func makeDirectory(_ name: String) throws(HostFailure) {
+    let path = kubelet.onHost(name)
+    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o750)
+    }
+  }
+
+  func measure(_ request: MountRequest) -> VolumeStats? {
+    guard let volume = request.csi else {
+      return VolumeStats.read(at: kubelet.onHost(request.target))
+    }
+    // A driver that is restarting has no statistics until the next measurement.
+    guard let driver = try? services.driver(of: volume.id), driver.has(.statistics) else {
+      return nil
+    }
+    return try? VolumeStats(
+      services.client.send(driver.statistics(of: volume, request), to: driver.socket))
+  }
+
+  // MARK: - Unmounting
+
+  /// Unmounts all NFS and CSI volumes of a pod.
+  func unmount(_ pod: PodDirectory) throws(HostFailure) {
+    let records = MountRecords(of: pod)
+    var failure: HostFailure?
+    for (name, record) in try records.all() {
+      do throws(HostFailure) {
+        try withState(of: record.attachment) { state throws(HostFailure) in
+          state.published[record.path] = nil
+          try undo(record, by: CSIDriver.unpublish)
+          try records.remove(name)
+        }
+      } catch {
+        failure = HostFailure(
+          "UnmountVolume.TearDown failed for volume \"\(name)\" : \(error.message)")
+      }
+    }
+    if let failure { throw failure }
+  }
+
+  private func undo(_ record: MountRecord, by call: (String, String) -> PluginCall)
+    throws(HostFailure)
+  {
+    if let volume = record.volume {
+      // The volume may have been deleted after a forced detach.
+      try services.client.send(
+        call(volume.handle, record.path), to: services.driver(of: volume).socket,
+        tolerating: .notFound)
+    } else {
+      try NFSMount(path: kubelet.onHost(record.path)).unmount()
+    }
+    try kubelet.removeMountPoint(record.path)
+  }
+
+  // MARK: - Orders
+
+  func carryOut(_ order: VolumeOrder, forVolume name: String) -> VolumeOutcome {
+    do throws(HostFailure) {
+      guard case .use(let use) = order else { return try release(name) }
+      return try use.expandedBytes.map { bytes throws(HostFailure) in try expand(name, to: bytes) }
+        ?? .ready(path: kubelet.path)
+    } catch {
+      return .failed(error.message)
+    }
+  }
+
+  private func expand(_ name: String, to bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+    try withState(of: name) { state throws(HostFailure) in
+      let writable = state.published.values.filter { !$0.isReadOnly }
+      guard let request = writable.first ?? state.published.values.first, let volume = request.csi
+      else { return .awaitsRestart }
+      let driver = try services.driver(of: volume.id)
+      if driver.has(.expansion) {
+        let secrets = try services.secrets(volume.expandSecret)
+        try services.client.send(
+          driver.expand(volume, request, to: bytes, secrets: secrets), to: driver.socket)
+      }
+      return .ready(path: kubelet.path)
+    }
+  }
+
+  private func release(_ name: String) throws(HostFailure) -> VolumeOutcome {
+    try withState(of: name) { state throws(HostFailure) in
+      for pod in try node.pods()
+      where try MountRecords(of: pod).all().contains(where: { $0.record.attachment == name }) {
+        return .awaitsRestart
+      }
+      state.isStaged = false
+      let records = MountRecords(of: node)
+      if let record = try records.read(name) {
+        try undo(record, by: CSIDriver.unstage)
+        try records.remove(name)
+      }
+      states.with { $0[name] = nil }
+      return .deleted
+    }
+  }
+
+  /// Detaches the mounts of a stopped node without their drivers, as a reboot would. The records
+  /// stay, so that the next agent completes the cleanup.
+  static func detachAll(of node: NodeDirectory) throws(HostFailure) {
+    let kubelet = KubeletDirectory(of: node)
+    for records in try node.pods().map(MountRecords.init(of:)) + [MountRecords(of: node)] {
+      for (_, record) in try records.all() {
+        let path = kubelet.onHost(record.path)
+        if record.volume == nil { try NFSMount(path: path).unmount() }
+        try trying(to: "unmount \(path)") { () throws(Errno) in try Mounts.detach(path) }
+      }
+    }
+    try kubelet.unshare(for: node)
+  }
+}

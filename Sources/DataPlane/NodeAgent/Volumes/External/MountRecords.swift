@@ -1,0 +1,49 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A directory of `MountRecord`s, one file for each. Every call blocks.
+struct MountRecords: Sendable {
+  private let directory: String
+
+  /// The mounts of a pod, by the name of a volume.
+  init(of pod: PodDirectory) { directory = pod.path + "/mounts" }
+
+  /// The staged CSI volumes of a node, by the name of the order.
+  init(of node: NodeDirectory) { directory = node.path + "/staged" }
+
+  var exists: Bool { Files.exists(directory) }
+
+  func names() throws(HostFailure) -> [String] {
+    try trying(to: "list \(directory)") { () throws(Errno) in
+      guard exists else { return [] }
+      // Other names are the temporary files of an interrupted write.
+      return try unless(.notFound) { () throws(Errno) in try Files.list(directory) }?
+        .filter { $0.hasSuffix(".json") }.map { String($0.dropLast(5)) }.sorted() ?? []
+    }
+  }
+
+  func all() throws(HostFailure) -> [(name: String, record: MountRecord)] {
+    try names().map { name throws(HostFailure) in try read(name).map { (name, $0) } }
+      .compactMap(\.self)
+  }
+
+  func read(_ name: String) throws(HostFailure) -> MountRecord? {
+    try readStateFile(file(name), MountRecord.init(decoding:))
+  }
+
+  func write(_ record: MountRecord, as name: String) throws(HostFailure) {
+    guard try read(name) != record else { return }
+    try trying(to: "write \(file(name))") { () throws(Errno) in
+      try Files.makeFolders(directory)
+      try Files.syncFolder(Files.folder(of: directory))
+      try Files.replace(file(name), with: record.encoded)
+    }
+  }
+
+  func remove(_ name: String) throws(HostFailure) {
+    try trying(to: "remove \(file(name))") { () throws(Errno) in try Files.removeTree(file(name)) }
+  }
+
+  private func file(_ name: String) -> String { "\(directory)/\(name).json" }
+}

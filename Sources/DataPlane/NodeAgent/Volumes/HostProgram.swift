@@ -1,0 +1,41 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A program of the host that volumes need, such as mount(8).
+struct HostProgram {
+  private let name: String
+  private let path: String
+
+  private static let packages = [
+    "mount": "mount", "umount": "mount", "losetup": "mount", "blkid": "util-linux",
+    "fsck": "util-linux", "mount.nfs": "nfs-common", "mkfs.xfs": "xfsprogs",
+    "mkfs.btrfs": "btrfs-progs",
+  ]
+
+  /// Throws if the program is not installed.
+  init(_ name: String) throws(HostFailure) {
+    guard !name.contains(byte: "/"), let path = Process.find(name, path: ProgramRun.searchPath)
+    else {
+      throw HostFailure(
+        "\(name) is not installed on the node: install the \(Self.packages[name] ?? "e2fsprogs") "
+          + "package")
+    }
+    (self.name, self.path) = (name, path)
+  }
+
+  /// Runs the program and returns its output. Throws if it fails.
+  @discardableResult
+  func run(_ arguments: [String], timeout: Duration) throws(HostFailure) -> String {
+    let run = try attempt(arguments, timeout: timeout)
+    guard run.hasSucceeded else { throw HostFailure("\(name) failed: \(run.complaint)") }
+    return run.output.text
+  }
+
+  func attempt(_ arguments: [String], timeout: Duration) throws(HostFailure) -> ProgramRun {
+    var program = ProcessSpecification(path, arguments)
+    // mount(8) and fsck(8) start helpers.
+    program.environment = ["PATH=" + ProgramRun.searchPath]
+    return try ProgramRun(program, input: Bytes(), patience: timeout)
+  }
+}

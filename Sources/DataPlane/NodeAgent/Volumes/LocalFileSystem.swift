@@ -1,0 +1,78 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A `local` PersistentVolume that needs a mount of its own, because it is a block device or has
+/// mount options. Every call blocks, and can be repeated.
+struct LocalFileSystem {
+  private let source: String
+  private let settings: HostPath.FileSystem
+  private let isDevice: Bool
+
+  private static let timeout = Duration.seconds(3600)
+
+  /// Returns nil for a path that pods use directly.
+  init?(_ host: HostPath) {
+    guard let settings = host.fileSystem else { return nil }
+    (source, self.settings) = (host.path, settings)
+    // A missing path is reported when the volume is linked.
+    isDevice = (try? Files.status(host.path).kind) == .blockDevice
+    guard isDevice || !settings.options.isEmpty else { return nil }
+  }
+
+  func mount(at target: String) throws(HostFailure) {
+    if Mounts.isMountPoint(target) { return }
+    try trying(to: "create \(target)") { () throws(Errno) in
+      try Files.makeFolders(target, mode: 0o711)
+    }
+    var arguments = ["--source", source, "--target", target]
+    let options =
+      (isDevice ? [] : ["bind"]) + settings.options + (settings.isReadOnly ? ["ro"] : [])
+    if !options.isEmpty { arguments += ["-o", options.joined(separator: ",")] }
+    // Two pods must not format the device at the same time.
+    let lock = try trying(to: "lock \(source)") { () throws(Errno) in
+      let file = try Files.open(source, .read)
+      if isDevice { try file.lock() }
+      return file
+    }
+    defer { extendLifetime(lock) }
+    if isDevice { arguments += ["-t", try prepareDevice()] }
+    try HostProgram("mount").run(arguments, timeout: Self.timeout)
+  }
+
+  /// Formats an empty device, or checks its file system. Returns the file system's type.
+  private func prepareDevice() throws(HostFailure) -> String {
+    let probe = try HostProgram("blkid").attempt(
+      ["-p", "-o", "export", source], timeout: Self.timeout)
+    // blkid also exits with 2 if it cannot read the device, but then it prints an error.
+    if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty { return try format() }
+    let lines = probe.output.text.split(byte: "\n").map(String.init)
+    guard probe.hasSucceeded, let type = lines.lazy.compactMap({ $0.removingPrefix("TYPE=") }).first
+    else {
+      throw HostFailure(
+        "\(source) has no file system, but is not empty; to discard its contents, run "
+          + "'wipefs --all \(source)' on the node")
+    }
+    guard settings.type.isEmpty || settings.type == type else {
+      throw HostFailure("\(source) contains \(type), but the volume's fsType is \(settings.type)")
+    }
+    // With -M, a device that another pod has mounted is skipped. 4 means that errors remain.
+    if !settings.isReadOnly,
+      try HostProgram("fsck").attempt(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
+        & 4 != 0
+    {
+      throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")
+    }
+    return type
+  }
+
+  private func format() throws(HostFailure) -> String {
+    guard !settings.isReadOnly else {
+      throw HostFailure("\(source) has no file system, and a read-only volume is not formatted")
+    }
+    let type = settings.type.isEmpty ? "ext4" : settings.type
+    let options = type.hasPrefix("ext") ? ["-m", "0"] : []
+    try HostProgram("mkfs." + type).run(options + [source], timeout: Self.timeout)
+    return type
+  }
+}

@@ -1,0 +1,33 @@
+public import Base
+import JSON
+public import Objects
+
+/// A request for the Secret that a CSI volume refers to.
+public struct SecretRequest: Sendable {
+  private let key: ObjectKey
+
+  public init(_ key: ObjectKey) {
+    self.key = key
+  }
+
+  public var call: APICall {
+    APICall(
+      method: "GET", path: APICall.path(in: key.namespace, "secrets", key.name),
+      contentType: "application/json", body: Bytes())
+  }
+
+  /// Parses the API server's response to `call`, and returns the Secret's data.
+  public func outcome(status: Int, body: Bytes) -> Result<[String: String], HostFailure> {
+    let response = try? JSONValue(parsing: body)
+    guard status == 200, let response else {
+      let reason = response?["message"]?.string ?? "the API server returned status \(status)"
+      return .failure(failure(reason))
+    }
+    let data = CoreV1.Secret(value: response).data.dictionary
+    return .success(data.compactMapValues { Base64.decode($0)?.text })
+  }
+
+  public func failure(_ reason: String) -> HostFailure {
+    HostFailure("failed to read the Secret \(key.namespace)/\(key.name): \(reason)")
+  }
+}

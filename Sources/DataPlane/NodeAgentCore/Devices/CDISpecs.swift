@@ -1,0 +1,67 @@
+public import Base
+public import JSON
+
+/// The devices that a host's Container Device Interface (CDI) files describe.
+public struct CDISpecs: Sendable {
+  /// A definition in a later directory replaces one in an earlier directory.
+  public static let directories = ["/etc/cdi", "/var/run/cdi"]
+
+  /// The definitions by qualified name, such as `vendor.com/gpu=0`.
+  private var devices: [String: [Definition]] = [:]
+  private var unreadable: [String] = []
+
+  private struct Definition {
+    let directory: String
+    let file: String
+    /// The edits that apply to all devices of the file.
+    let shared: JSONValue?
+    let own: JSONValue?
+  }
+
+  public init() {}
+
+  /// Adds a file in JSON or YAML. Add the directories in their order.
+  public mutating func add(_ bytes: Bytes, file name: String, in directory: String) {
+    let file = "\(directory)/\(name)"
+    guard let spec = try? YAMLDocument.documents(in: bytes).first?.value,
+      let kind = spec["kind"]?.string
+    else { return unreadable.append(file) }
+    for device in spec["devices"]?.array ?? [] {
+      // In YAML, a name such as 0 is a number unless it is quoted.
+      guard let name = device["name"].map({ $0.string ?? $0.text() }) else { continue }
+      let definition = Definition(
+        directory: directory, file: file, shared: spec["containerEdits"],
+        own: device["containerEdits"])
+      let rivals = devices["\(kind)=\(name)"]?.filter { $0.directory == directory } ?? []
+      devices["\(kind)=\(name)"] = rivals + [definition]
+    }
+  }
+
+  func edits(for names: [String]) throws(HostFailure) -> ContainerEdits {
+    var edits = ContainerEdits()
+    var files: Set<String> = []
+    for name in names {
+      guard let definitions = devices[name], let definition = definitions.first else {
+        let hint = unreadable.first.map { "; \($0) is not a valid CDI file" } ?? ""
+        throw HostFailure(
+          "the CDI device \(name) is not defined in "
+            + Self.directories.joined(separator: " or ") + hint)
+      }
+      guard definitions.count == 1 else {
+        throw HostFailure(
+          "the CDI device \(name) is defined in both \(definition.file) and \(definitions[1].file)")
+      }
+      let isFirstOfFile = files.insert(definition.file).inserted
+      for value in (isFirstOfFile ? [definition.shared] : []) + [definition.own] {
+        edits.append(
+          try ContainerEdits(
+            JSONReader<HostFailure>(value, path: "\(definition.file): containerEdits")))
+      }
+    }
+    return edits
+  }
+}
+
+extension HostFailure: JSONReaderError {
+  public init(path: String, expected: String) { self.init("\(path): expected \(expected)") }
+}

@@ -1,0 +1,77 @@
+public import Base
+import JSON
+
+/// The extended resources that one container asks for. Those without a device plugin are only
+/// counted.
+public struct DeviceRequest: Hashable, Sendable {
+  public let container: String
+  public let counts: [String: Int]
+  /// The init containers that end before this container starts. It can reuse their devices.
+  let predecessors: Set<String>
+}
+
+/// The devices of one resource that a container has. A pod's allocations are stored on the node
+/// until its containers are removed.
+public struct DeviceAllocation: Hashable, Sendable {
+  public let container: String
+  public let resource: String
+  public let ids: [String]
+  /// The host's boot ID at the time of the allocation. A reboot undoes what the plugin has set up.
+  public let boot: String
+  public let requiresPreStart: Bool
+  /// The plugin's AllocateResponse.
+  private let response: Bytes
+
+  private static let format = "keelson.device-allocations/1"
+
+  /// Returns the edits that the plugin has asked for. `specs` is read only if it names CDI devices.
+  public func edits(
+    onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
+  ) throws(HostFailure) -> ContainerEdits {
+    guard let own = try PluginMessage(decoding: response).messages(1).first else {
+      throw HostFailure("the device plugin for \(resource) returned no allocation")
+    }
+    var edits = try ContainerEdits(own, onHost: onHost)
+    let annotated = try own.map(4).sorted(by: <).filter { $0.key.hasPrefix(bytes: "cdi.k8s.io/") }
+    let names =
+      try own.messages(5).map { $0.string(1) }
+      + annotated.flatMap { $0.value.split(byte: ",").map(String.init) }
+    if !names.isEmpty { edits.append(try specs().edits(for: names)) }
+    return edits
+  }
+
+  public static func encode(_ allocations: [DeviceAllocation]) -> Bytes {
+    let entries = allocations.map { one -> JSONValue in
+      [
+        "container": .string(one.container), "resource": .string(one.resource),
+        "ids": .strings(one.ids), "boot": .string(one.boot),
+        "preStart": .bool(one.requiresPreStart),
+        "response": .string(Base64.encode(one.response)),
+      ]
+    }
+    let file: JSONValue = ["format": .string(format), "allocations": .array(entries)]
+    return Bytes(file.text() + "\n")
+  }
+
+  public static func decode(_ bytes: Bytes) throws(PodFileError) -> [DeviceAllocation] {
+    try FileReader(bytes, format: format)["allocations"].required().list().map {
+      entry throws(PodFileError) in
+      DeviceAllocation(
+        container: try entry["container"].string(), resource: try entry["resource"].string(),
+        ids: try entry["ids"].required().strings(), boot: try entry["boot"].string(),
+        requiresPreStart: try entry["preStart"].bool(),
+        response: try entry["response"].read("Base64") { $0.string.flatMap { Base64.decode($0) } })
+    }
+  }
+}
+
+extension DeviceAllocation {
+  public init(
+    of ids: [String], for choice: DeviceChoice, by plugin: DevicePlugin, response: PluginMessage,
+    boot: String
+  ) {
+    self.init(
+      container: choice.container, resource: choice.resource, ids: ids, boot: boot,
+      requiresPreStart: plugin.requiresPreStart, response: response.encoded)
+  }
+}

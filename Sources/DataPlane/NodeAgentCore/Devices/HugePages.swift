@@ -1,0 +1,46 @@
+import Base
+import JSON
+import Objects
+
+/// Huge pages as a resource of pods and nodes. A page size is a number of bytes.
+public enum HugePages {
+  private static let prefix = "hugepages-"
+
+  /// Returns the resource name for a page size, such as `hugepages-2Mi`.
+  public static func resource(pageBytes: Int64) -> String {
+    prefix + Quantity(pageBytes, format: .binarySI).description
+  }
+
+  /// Returns a page size as the files of the hugetlb cgroup controller name it, such as `2MB`.
+  public static func cgroupName(pageBytes: Int64) -> String {
+    let (shift, unit): (Int64, String) =
+      pageBytes >= 1 << 30 ? (30, "GB") : pageBytes >= 1 << 20 ? (20, "MB") : (10, "KB")
+    return "\(pageBytes >> shift)\(unit)"
+  }
+
+  /// Returns a container's limit in bytes for each page size.
+  static func limits(of container: PodReader) -> [Int64: Int64] {
+    let limits = CoreV1.Container(value: container.value).resources.limits
+    return limits.entries.reduce(into: [:]) { bySize, entry in
+      guard let size = entry.name.removingPrefix(prefix).flatMap({ Quantity($0) }),
+        entry.quantity > .zero
+      else { return }
+      bySize[size.value] = entry.quantity.value
+    }
+  }
+
+  /// Returns the page size of an emptyDir with the medium `HugePages` or `HugePages-SIZE`.
+  static func pageBytes(ofMedium medium: PodReader, in spec: PodReader) throws(PodError) -> Int64 {
+    let containers = spec["initContainers"].elements + spec["containers"].elements
+    let requested = Set(containers.flatMap { limits(of: $0).keys })
+    let text = try medium.requiredText()
+    let size =
+      text == "HugePages"
+      ? (requested.count == 1 ? requested.first : nil)
+      : text.removingPrefix("HugePages-").flatMap { Quantity($0) }?.value
+    guard let size, requested.contains(size) else {
+      throw medium.expected("HugePages-SIZE, with a size of huge pages that the pod requests")
+    }
+    return size
+  }
+}

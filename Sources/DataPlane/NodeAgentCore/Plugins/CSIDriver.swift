@@ -1,0 +1,158 @@
+import Base
+import JSON
+import Objects
+
+/// The node service of a registered CSI driver. It makes the requests of the CSI specification 1.x
+/// as the kubelet makes them.
+public struct CSIDriver: Hashable, Sendable {
+  public let name: String
+  /// The path of the driver's socket on the host.
+  public let socket: String
+  private let nodeID: String
+  private let volumesMax: Int64
+  private let topology: [String: String]
+  private let capabilities: Set<Capability>
+
+  /// csi.v1.NodeServiceCapability.RPC.Type.
+  public enum Capability: Int64, Sendable {
+    case staging = 1
+    case statistics, expansion, condition, singleNodeMultiWriter, mountGroup
+  }
+
+  public static let infoCall = call("NodeGetInfo", [:])
+  public static let capabilitiesCall = call("NodeGetCapabilities", [:])
+
+  /// Reads the responses to `infoCall` and `capabilitiesCall`.
+  public init(
+    name: String, socket: String, info: PluginMessage, capabilities: PluginMessage
+  ) throws(HostFailure) {
+    (self.name, self.socket, nodeID, volumesMax) = (name, socket, info.string(1), info.number(2))
+    topology = try info.message(3).map(1)
+    var known: Set<Capability> = []
+    for entry in try capabilities.messages(1) {
+      if let one = Capability(rawValue: try entry.message(1).number(1)) { known.insert(one) }
+    }
+    self.capabilities = known
+    guard NodeKeys.isValidName(name.lowercased()), name.utf8.count <= 63 else {
+      throw HostFailure("invalid CSI driver name \"\(name)\"")
+    }
+    guard !nodeID.isEmpty else { throw HostFailure("NodeGetInfo returned no node ID") }
+  }
+
+  public func has(_ capability: Capability) -> Bool { capabilities.contains(capability) }
+
+  /// The driver's entry in the node's report.
+  var json: JSONValue {
+    [
+      "name": .string(name), "nodeID": .string(nodeID), "volumesMax": .whole(volumesMax),
+      "topology": StringMap(topology).value,
+    ]
+  }
+
+  // MARK: - Requests
+
+  /// Returns nil if the volume is published without being staged.
+  public func stagingPath(of volume: CSIVolume, _ mount: MountRequest) -> String? {
+    guard has(.staging), volume.attachment != nil else { return nil }
+    return mount.isBlock
+      ? "\(KubeletPath.csi)/volumeDevices/staging/\(mount.directoryName)"
+      : "\(KubeletPath.csi)/\(name)/\(Hex.encode(SHA256.hash(volume.id.handle)))/globalmount"
+  }
+
+  public func stage(_ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String])
+    -> PluginCall
+  {
+    Self.call(
+      "NodeStageVolume",
+      [
+        1: .string(volume.id.handle), 2: .map(volume.use?.publishContext ?? [:]),
+        3: .string(stagingPath(of: volume, mount) ?? ""), 4: capability(volume, mount),
+        5: .map(secrets), 6: .map(volume.attributes),
+      ])
+  }
+
+  public func publish(
+    _ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String],
+    tokens: [TokenRequest: AccountToken]
+  ) -> PluginCall {
+    Self.call(
+      "NodePublishVolume",
+      [
+        1: .string(volume.id.handle), 2: .map(volume.use?.publishContext ?? [:]),
+        3: .string(stagingPath(of: volume, mount) ?? ""), 4: .string(mount.target),
+        5: capability(volume, mount), 6: .flag(mount.isReadOnly), 7: .map(secrets),
+        8: .map(volume.context(tokens: tokens)),
+      ])
+  }
+
+  public func expand(
+    _ volume: CSIVolume, _ mount: MountRequest, to bytes: Int64, secrets: [String: String]
+  ) -> PluginCall {
+    Self.call(
+      "NodeExpandVolume",
+      [
+        1: .string(volume.id.handle), 2: .string(mount.target),
+        3: .message(PluginMessage([1: .number(bytes)])),
+        4: .string(stagingPath(of: volume, mount) ?? ""), 5: capability(volume, mount),
+        6: .map(secrets),
+      ])
+  }
+
+  public func statistics(of volume: CSIVolume, _ mount: MountRequest) -> PluginCall {
+    Self.call(
+      "NodeGetVolumeStats",
+      [
+        1: .string(volume.id.handle), 2: .string(mount.target),
+        3: .string(stagingPath(of: volume, mount) ?? ""),
+      ])
+  }
+
+  public static func unpublish(handle: String, at target: String) -> PluginCall {
+    call("NodeUnpublishVolume", [1: .string(handle), 2: .string(target)])
+  }
+
+  public static func unstage(handle: String, at path: String) -> PluginCall {
+    call("NodeUnstageVolume", [1: .string(handle), 2: .string(path)])
+  }
+
+  private static func call(_ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.Value>)
+    -> PluginCall
+  {
+    PluginCall(method: "csi.v1.Node/" + method, request: PluginMessage(fields))
+  }
+
+  /// Returns a csi.v1.VolumeCapability.
+  private func capability(_ volume: CSIVolume, _ mount: MountRequest) -> PluginMessage.Value {
+    let mode = PluginMessage.Value.message(PluginMessage([1: .number(accessMode(of: volume))]))
+    if mount.isBlock { return .message(PluginMessage([1: .message(PluginMessage()), 3: mode])) }
+    let group = has(.mountGroup) ? mount.group.map(String.init) : nil
+    let fileSystem = PluginMessage([
+      1: .string(volume.fileSystem), 2: .strings(mount.options), 3: .string(group ?? ""),
+    ])
+    return .message(PluginMessage([2: .message(fileSystem), 3: mode]))
+  }
+
+  /// Returns a csi.v1.VolumeCapability.AccessMode.Mode.
+  private func accessMode(of volume: CSIVolume) -> Int64 {
+    switch volume.use?.accessMode {
+    case "ReadOnlyMany": 3
+    case "ReadWriteMany": 5
+    case "ReadWriteOncePod": has(.singleNodeMultiWriter) ? 6 : 1
+    default: has(.singleNodeMultiWriter) ? 7 : 1
+    }
+  }
+}
+
+extension VolumeStats {
+  /// Reads a csi.v1.NodeGetVolumeStatsResponse. Returns nil if it has no usage in bytes.
+  public init?(_ response: PluginMessage) throws(HostFailure) {
+    let usage = try response.messages(1)
+    func amounts(unit: Int64) -> Amounts? {
+      usage.first { $0.number(4) == unit }.map {
+        Amounts(total: $0.number(2), free: $0.number(1), used: $0.number(3))
+      }
+    }
+    guard let bytes = amounts(unit: 1) else { return nil }
+    self.init(bytes: bytes, inodes: amounts(unit: 2))
+  }
+}

@@ -1,0 +1,18 @@
+import Base
+
+/// The paths in the kubelet's directory. Drivers and backup tools depend on this layout.
+public enum KubeletPath {
+  public static let root = "/var/lib/kubelet"
+  public static let registry = root + "/plugins_registry"
+  public static let devicePlugins = root + "/device-plugins"
+  static let csi = root + "/plugins/kubernetes.io/csi"
+
+  public static func pod(_ uid: String) -> String { "\(root)/pods/\(uid)" }
+
+  /// Returns the rest of a path that is in the kubelet's directory, such as `/pods`; else nil.
+  public static func suffix(of path: String) -> String? {
+    let (parts, rootParts) = (VolumePath.parts(path), VolumePath.parts(root))
+    guard VolumePath.isAbsolute(path), parts.starts(with: rootParts) else { return nil }
+    return parts.dropFirst(rootParts.count).map { "/" + $0 }.joined()
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+
+/// A plugin's description of itself (k8s.io/kubelet pluginregistration/v1).
+public struct PluginInfo: Equatable, Sendable {
+  public let kind: Kind
+  /// The name of the CSI driver, or of the device plugin's resource.
+  public let name: String
+  /// The path of the plugin's socket; empty if that is the registration socket.
+  public let endpoint: String
+
+  public enum Kind: String, Sendable {
+    case csi = "CSIPlugin"
+    case device = "DevicePlugin"
+  }
+
+  public static let call = PluginCall(
+    method: "pluginregistration.Registration/GetInfo", timeout: .seconds(5))
+
+  /// Reads the response to `call`. Throws for a plugin that the node cannot use.
+  public init(_ response: PluginMessage) throws(HostFailure) {
+    guard let kind = Kind(rawValue: response.string(1)) else {
+      throw HostFailure("the plugin type \"\(response.string(1))\" is not supported")
+    }
+    (self.kind, name, endpoint) = (kind, response.string(2), response.string(3))
+    let versions = response.strings(4)
+    let isSupported = versions.contains { version in
+      kind == .device
+        ? version == DevicePlugin.version
+        : (version.removingPrefix("v") ?? version).split(byte: ".").first == "1"
+    }
+    guard isSupported else {
+      throw HostFailure(
+        "none of the plugin's API versions is supported: \(versions.joined(separator: ", "))")
+    }
+  }
+
+  /// Returns the call that tells a plugin the result of its registration.
+  public static func notification(of failure: HostFailure?) -> PluginCall {
+    PluginCall(
+      method: "pluginregistration.Registration/NotifyRegistrationStatus",
+      request: PluginMessage([1: .flag(failure == nil), 2: .string(failure?.message ?? "")]),
+      timeout: .seconds(5))
+  }
+}

@@ -1,0 +1,64 @@
+import Base
+
+/// The state of one NFS or CSI volume of a pod. It is in memory only: mounting is idempotent, so a
+/// restarted agent mounts every volume again.
+struct MountPrerequisite: Sendable {
+  private(set) var isMounted = false
+  private(set) var isMounting = false
+  private(set) var stats: VolumeStats?
+  private var retries = Retries()
+  private var isWaitingForAttachment = false
+  private var mountedVolumes: [String] = []
+  private var republishAt: Instant?
+  /// A measurement can block for as long as the server is down, so nothing waits for it.
+  private var isMeasuring = false
+  private var measureAt: Instant?
+
+  /// The kubelet's period for volume statistics, and for syncing a pod.
+  private static let interval = Duration.seconds(60)
+
+  /// Returns the reason why the volume is not mounted, if one is known.
+  func problem(of request: MountRequest) -> String? {
+    if isMounted { return nil }
+    guard isWaitingForAttachment else { return retries.cause }
+    return "volume \"\(request.directoryName)\" is not attached to the node yet"
+  }
+
+  /// `request` is nil while the volume is not attached.
+  mutating func advance(_ request: MountRequest?, _ turn: inout PrerequisiteStep) {
+    isWaitingForAttachment = request == nil
+    guard let request else { return }
+    let isDue =
+      !isMounted || mountedVolumes != request.volumes
+      || request.csi?.republishes == true && turn.hasReached(republishAt)
+    if isDue, !isMounting, turn.hasReached(retries.due) {
+      isMounting = true
+      turn.commands.append(.mount(request))
+    }
+    if isMounted, !isMeasuring, turn.hasReached(measureAt) {
+      isMeasuring = true
+      turn.commands.append(.measure(request))
+    }
+  }
+
+  /// The volume's size has changed.
+  mutating func measureAgain() { measureAt = nil }
+
+  mutating func mounted(
+    _ request: MountRequest, _ failure: HostFailure?, _ turn: inout PrerequisiteStep
+  ) {
+    isMounting = false
+    guard let failure else {
+      (isMounted, mountedVolumes, retries) = (true, request.volumes, Retries())
+      republishAt = turn.now + Self.interval
+      return
+    }
+    let message = VolumeContents.failure(of: request.directoryName, failure.message)
+    retries.failed(message, now: turn.now)
+    turn.remarks.append(.warning("FailedMount", message))
+  }
+
+  mutating func measured(_ stats: VolumeStats?, now: Instant) {
+    (self.stats, isMeasuring, measureAt) = (stats, false, now + Self.interval)
+  }
+}

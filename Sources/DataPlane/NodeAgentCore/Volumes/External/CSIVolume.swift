@@ -1,0 +1,109 @@
+import Base
+import JSON
+public import Objects
+
+/// A pod's volume that a CSI driver mounts: a PersistentVolume, or an inline volume.
+public struct CSIVolume: Hashable, Sendable {
+  public let id: CSIVolumeID
+  /// The name of the node's order for the volume; nil for an inline volume.
+  public let attachment: String?
+  /// The content of that order; nil until the volume is attached.
+  var use: VolumeOrder.Use?
+  let fileSystem: String
+  let attributes: [String: String]
+  public private(set) var stageSecret: ObjectKey?
+  public private(set) var publishSecret: ObjectKey?
+  public private(set) var expandSecret: ObjectKey?
+  public private(set) var tokens: [TokenRequest] = []
+  private var podInfo: [String: String] = [:]
+  /// Whether the driver wants NodePublishVolume to be repeated, for example to rotate secrets.
+  private(set) var republishes = false
+  private var groupPolicy: String?
+
+  /// Reads `spec.csi` of a PersistentVolume. `pod` is the desired pod.
+  init(persistent source: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
+    id = CSIVolumeID(
+      driver: try source["driver"].requiredText(), handle: try source["volumeHandle"].requiredText()
+    )
+    attachment = id.attachmentName(node: CoreV1.Pod(value: pod).spec.nodeName)
+    fileSystem = try source["fsType"].text() ?? ""
+    attributes = source.value["volumeAttributes"]?.object?.strings ?? [:]
+    stageSecret = Self.secret(source["nodeStageSecretRef"])
+    publishSecret = Self.secret(source["nodePublishSecretRef"])
+    expandSecret = Self.secret(source["nodeExpandSecretRef"])
+    try applyDriverSettings(of: pod, name: name)
+  }
+
+  /// Reads the `csi` member of one of a pod's volumes.
+  init(inline source: PodReader, named volume: String, of pod: JSONValue, name: PodName)
+    throws(PodError)
+  {
+    id = CSIVolumeID(
+      driver: try source["driver"].requiredText(),
+      handle: "csi-" + Hex.encode(SHA256.hash(name.uid + volume)))
+    attachment = nil
+    fileSystem = try source["fsType"].text() ?? ""
+    attributes = source.value["volumeAttributes"]?.object?.strings ?? [:]
+    publishSecret = Self.secret(source["nodePublishSecretRef"], in: name.namespace)
+    try applyDriverSettings(of: pod, name: name)
+  }
+
+  private static func secret(_ reference: PodReader, in namespace: String? = nil) -> ObjectKey? {
+    PodSources.key(
+      .secret, reference.value["name"]?.string ?? "",
+      in: namespace ?? reference.value["namespace"]?.string ?? "")
+  }
+
+  /// Applies the CSIDriver's spec. Throws `.absent` if it does not allow this kind of volume.
+  private mutating func applyDriverSettings(of pod: JSONValue, name: PodName) throws(PodError) {
+    let given = pod["csiDrivers"]?[id.driver]
+    let spec = StorageV1.CSIDriverSpec(value: given)
+    let mode = attachment == nil ? "Ephemeral" : "Persistent"
+    let modes = spec.volumeLifecycleModes.isEmpty ? ["Persistent"] : spec.volumeLifecycleModes
+    guard modes.contains(mode) else {
+      throw .absent(
+        given == nil
+          ? "an inline volume requires the CSIDriver \"\(id.driver)\", which does not exist"
+          : "the CSIDriver \"\(id.driver)\" does not list \(mode) in volumeLifecycleModes")
+    }
+    let account = CoreV1.Pod(value: pod).spec.serviceAccountName
+    (republishes, groupPolicy) = (spec.requiresRepublish == true, spec.fsGroupPolicy)
+    tokens = spec.tokenRequests.map {
+      TokenRequest(
+        pod: name, account: account, audience: $0.audience,
+        lifeSeconds: $0.expirationSeconds ?? 3600)
+    }
+    guard spec.podInfoOnMount == true else { return }
+    podInfo = [
+      "pod.name": name.name, "pod.namespace": name.namespace, "pod.uid": name.uid,
+      "serviceAccount.name": account, "ephemeral": "\(attachment == nil)",
+    ]
+  }
+
+  /// Returns the volume context of a publish request. Drivers authorize by the reserved keys, so a
+  /// pod's own attributes cannot set them.
+  func context(tokens: [TokenRequest: AccountToken]) -> [String: String] {
+    let prefix = "csi.storage.k8s.io/"
+    var context = attributes.filter { attachment != nil || !$0.key.hasPrefix(bytes: prefix) }
+    for (name, value) in podInfo { context[prefix + name] = value }
+    var byAudience = JSONObject()
+    for request in self.tokens {
+      byAudience[request.audience] = tokens[request].map {
+        ["token": .string($0.text), "expirationTimestamp": .string($0.expiry.rfc3339)]
+      }
+    }
+    if !byAudience.isEmpty {
+      context[prefix + "serviceAccount.tokens"] = JSONValue.object(byAudience).text()
+    }
+    return context
+  }
+
+  /// Whether the CSIDriver's `fsGroupPolicy` lets the node change the group of the files.
+  public var allowsGroupChange: Bool {
+    switch groupPolicy {
+    case "File": true
+    case "None": false
+    default: !fileSystem.isEmpty && (use?.accessMode ?? "ReadWriteOnce").hasPrefix("ReadWriteOnce")
+    }
+  }
+}

@@ -1,0 +1,39 @@
+public import Base
+import JSON
+public import Objects
+
+/// What the node must know to undo a mount. It is stored before the mount is attempted, so that a
+/// crash at any step leaves no mount that the node has forgotten.
+public struct MountRecord: Equatable, Sendable {
+  /// The mount point, in the kubelet's directory.
+  public let path: String
+  /// Nil for NFS.
+  public let volume: CSIVolumeID?
+  /// The name of the node's order for the volume; nil for NFS and for an inline volume.
+  public let attachment: String?
+
+  private static let format = "keelson.mount/1"
+
+  public init(path: String, of volume: CSIVolume?) {
+    (self.path, self.volume, attachment) = (path, volume?.id, volume?.attachment)
+  }
+
+  public init(decoding bytes: Bytes) throws(PodFileError) {
+    let file = try FileReader(bytes, format: Self.format)
+    path = try file["path"].read("a path") { value in
+      value.string.flatMap { KubeletPath.suffix(of: $0) == nil ? nil : $0 }
+    }
+    volume = try file.optional("volume")?.read("a volume") {
+      $0.string.flatMap(CSIVolumeID.init(uniqueName:))
+    }
+    attachment = try file.optional("attachment")?.string()
+  }
+
+  public var encoded: Bytes {
+    let value = JSONValue.present([
+      "format": .string(Self.format), "path": .string(path),
+      "volume": volume.map { .string($0.uniqueName) }, "attachment": attachment.map { .string($0) },
+    ])
+    return Bytes(value.text() + "\n")
+  }
+}
