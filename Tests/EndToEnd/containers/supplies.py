@@ -80,6 +80,18 @@ def postgresql() -> str:
     return cached("postgresql-15", unpack)
 
 
+def nfs() -> str:
+    """Returns a directory with Debian's NFS client and server. Installing them would start services."""
+    def unpack(directory: str) -> None:
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "nfs-common", "nfs-kernel-server",
+                        "libtirpc3", "libtirpc-common", "libnfsidmap1", "libwrap0", "netbase"], cwd=directory, check=True)
+        for package in glob.glob(f"{directory}/*.deb"):
+            subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
+            os.unlink(package)
+
+    return cached("nfs", unpack)
+
+
 def firewalls():
     """Returns a directory with the packages of ufw and firewalld. Installing them would start services."""
     return cached("firewalls", lambda directory: subprocess.run(

@@ -39,7 +39,6 @@ REGISTRIES = json.dumps({"mirrors": {"docker.io": {"endpoint": [f"http://{OWN_AD
                          "disable-default-registry-endpoint": True})
 ROOT = "/"
 FIREWALLS = None  # The directory of the firewalls' Debian packages.
-POSTGRESQL = None  # The directory of the unpacked PostgreSQL packages.
 # A pod's script gets the address of a Service by this. The test image's C library cannot look names up.
 FIND = "find() { nslookup -type=a $1.default.svc.cluster.local | sed -n 's/^Address: //p'; }; "
 
@@ -315,8 +314,9 @@ def inside(body):
 
 def main(body):
     """Returns what `body` returns, having run it on the machines' link."""
-    global ROOT, FIREWALLS, POSTGRESQL
-    FIREWALLS, POSTGRESQL = supplies.firewalls(), supplies.postgresql()
+    global ROOT, FIREWALLS
+    FIREWALLS = supplies.firewalls()
+    supplies.postgresql()
     if lab.WHOLE:
         ROOT = bootstrap.root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
     lab.KUBECTLS["1.37"], lab.IMAGES = supplies.kubectl("1.37"), supplies.images()

@@ -15,6 +15,7 @@ import machines
 
 # isort: split
 import lab
+import postgresql
 import test_backups
 import test_scheduled_backups as scheduled
 
@@ -149,7 +150,7 @@ class Drill(Case):
         c1.run("keelson init")
         for host, roles in (c2, "all"), (c3, "all"), (n1, "node"), (n2, "node"):
             host.join(c1, roles)
-        image = test_backups.postgresql_image()
+        image = postgresql.image()
         n1.run("keelson image load", input=image, text=False)
         c1.kubectl("cordon", "c1", "c2", "c3", "n2")
         scheduled.create(c1, scheduled.claim("data", "256Mi"), scheduled.claim("wal", "256Mi"), scheduled.stateful_set(

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import lab
 import machines
+import postgresql
 from machines import Machine
 
 DIRECTORY = "/var/lib/keelson"
@@ -65,29 +66,6 @@ def decrypt(archive, passphrase):
 
 def revision(machine):
     return json.loads(machine.run("keelson store get x -w json"))["header"]["revision"]
-
-
-def postgresql_image():
-    """Returns an image in the format of `docker save`."""
-    root, programs = Path(machines.POSTGRESQL), "usr/lib/postgresql/15/bin"
-    binaries = [root / programs / name for name in ("postgres", "initdb", "psql")]
-    libraries = set(re.findall(r"(/\S+) \(0x", lab.run("ldd", *map(str, binaries)).stdout))
-    users = Path(lab.SCRATCH, "passwd")
-    users.write_text("postgres:x:999:999::/:/bin/sh\n")
-    layer = io.BytesIO()
-    with tarfile.open(fileobj=layer, mode="w", dereference=True) as archive:
-        for path in *binaries, root / "usr/lib/postgresql/15/lib", root / "usr/share/postgresql/15":
-            archive.add(path, str(path.relative_to(root)), filter=lambda entry: None if "bitcode" in entry.name else entry)
-        for path in libraries:
-            archive.add(path, path[1:])
-        archive.add(users, "etc/passwd")
-        archive.add(shutil.which("busybox"), "bin/sh")
-    config = {"architecture": lab.run("dpkg", "--print-architecture").stdout.strip(), "os": "linux",
-              "config": {"User": "999:999", "Env": [f"PATH=/bin:/{programs}", "PGDATA=/data/db", "PGHOST=127.0.0.1"]},
-              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer.getvalue()).hexdigest()]}}
-    manifest = [{"Config": "config.json", "RepoTags": ["postgres:15"], "Layers": ["layer.tar"]}]
-    return tar({"manifest.json": json.dumps(manifest).encode(), "config.json": json.dumps(config).encode(),
-                "layer.tar": layer.getvalue()})
 
 
 class Case(machines.Case):
@@ -183,7 +161,7 @@ class MultiHost(Case):
         c1.run("keelson init")
         for host, roles in (c2, "all"), (c3, "all"), (n1, "node"), (n2, "node"):
             host.join(c1, roles)
-        n1.run("keelson image load", input=postgresql_image(), text=False)
+        n1.run("keelson image load", input=postgresql.image(), text=False)
         c1.kubectl("create", "-f-", input=json.dumps(CLAIM))
         c1.kubectl("create", "-f-", input=json.dumps(lab.pod(
             "db", "[ -e $PGDATA ] || initdb --no-sync; exec postgres -k ''", image="postgres:15",

@@ -37,7 +37,7 @@ BOOT_MODULES = ("virtio_pci", "9pnet_virtio", "9p", "overlay")
 # Most of the kernel's package drives hardware, so only these parts are kept.
 KEPT_MODULES = ("net", "lib", "crypto", "arch/x86/crypto", "fs/9p", "fs/netfs", "fs/fscache",
                 "fs/overlayfs", "drivers/virtio", "drivers/net/veth.*", "drivers/net/vxlan",
-                "drivers/net/wireguard")
+                "drivers/net/wireguard", "fs/nfs", "fs/nfs_common", "fs/nfsd", "fs/lockd")
 # A busy host spoils the calibration of the TSC, and the boot then hangs. The HPET counts real time.
 KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog "
                 "random.trust_cpu=on cryptomgr.notests tsc=unstable clocksource=hpet "
@@ -140,6 +140,9 @@ def run(command, booted_root=None, own_time=False, apparmor=False):
 
 if __name__ == "__main__":
     kernel()
+    # The guest cannot download anything.
+    supplies.nfs()
+    supplies.postgresql()
     has_own_time = sys.argv[1:2] == ["--own-time"]
     words = sys.argv[2 if has_own_time else 1:]
     has_apparmor = words[:1] == ["--apparmor"]

@@ -16,12 +16,6 @@ DIFFERENCES = [
         "An Event is written in the transaction of its change, so a change that happens twice has "
         "two. Kubernetes has one with a count of 2."),
     Difference(
-        "claims-corners", r"(  Normal  ExternalProvisioning .*\n)",
-        r"\1  Warning  CSINotSupported  <age>  persistentvolume-controller  Keelson does not support "
-        "CSI drivers and mounts only local and hostPath volumes. If 'example.com/driver' is not "
-        "running, recreate the StorageClass with the provisioner keelson.dev/local.\n",
-        "The claim would else wait for ever without a word."),
-    Difference(
         "statefulset-corners", r"(collisionCount: 0\n)  currentRevision: .*(\n  observedGeneration: 3)",
         r"\1  currentReplicas: 2\n  currentRevision: db-<hash3>\2",
         "With OnDelete too, an update is over once every pod is new and ready. Kubernetes 1.34 goes "
