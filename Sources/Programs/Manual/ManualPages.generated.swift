@@ -496,15 +496,12 @@ keelson store version             # show the etcd API version
 
 | Feature | Status in Keelson | Page |
 |---|---|---|
-| CSI drivers | Objects such as CSIDriver are stored, but drivers are never called | `storage` |
-| `ReadWriteMany`, block volumes, snapshots as a data source | Not provisioned; persistent volumes are `local` or `hostPath` | `storage` |
-| `nfs`, `csi`, `image` and cloud disk volumes | A pod that uses them does not start | `volumes` |
-| Devices, `resourceClaims`, huge pages | Not supported; extended resources count for scheduling, but containers get no devices | `containers` |
+| `iscsi` and cloud disk volumes | A pod that uses them does not start; use a CSI driver | `volumes`, `csi` |
+| Dynamic Resource Allocation (`resourceClaims`) | Not supported; use a device plugin | `devices` |
 | CRI runtimes, gVisor, Kata Containers | Not supported; containers run with runc, crun or a compatible OCI runtime | `runtimes` |
 | SELinux labels | Not set; where SELinux is enforcing, options that would confine a container are rejected | `containers` |
 | Custom and external metrics for autoscaling | The metric types `Pods`, `Object` and `External` fail | `autoscaling` |
 | Scheduler extenders | Not supported | `scheduler` |
-| Long-lived service account token Secrets | Never populated; use `kubectl create token` | `apiserver` |
 | Cluster-wide Pod Security defaults and exemptions | Not supported; label each namespace | `pod-security` |
 | MutatingAdmissionPolicy | Not supported; use a mutating webhook | `admission` |
 | Audit webhooks | Not supported; audit events are written to a log file | `audit` |
@@ -534,6 +531,8 @@ keelson store version             # show the etcd API version
 | Readiness without a probe | A container that exits immediately is never reported as ready | `pods` |
 | Preemption | Preemption can violate a PodDisruptionBudget only to schedule a pod with one of the two system-critical priority classes | `scheduler` |
 | `local-path` volumes | Where possible, the node reserves and enforces the requested size; k3s uses a plain directory | `storage` |
+| CSI volumes of a failed node | Never detached after a timeout; use the `out-of-service` taint | `csi` |
+| `kubectl explain` | The descriptions of fields are Keelson's own, which fails one conformance test | `apiserver` |
 | CronJob time zones | Schedules use UTC unless you set `timeZone`; the host's time zone is ignored | `jobs` |
 
 ## Network behavior
@@ -1131,7 +1130,7 @@ import PackageDescription
 
 let package = Package(
   name: "greeter",
-  dependencies: [.package(url: "URL/keelson.git", from: "0.1.8")],
+  dependencies: [.package(url: "URL/keelson.git", from: "0.1.9")],
   targets: [
     .executableTarget(name: "greeter", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")])
   ])
@@ -1886,14 +1885,14 @@ a lease and is deleted when that lease expires.
 
 | Key | Value | Written by | Read by |
 |---|---|---|---|
-| `/nodes/<node>/desired/pods/<uid>` | A pod that the node must run, with up to 16 Services, its PVCs, runtime handler, owner and namespace UID | `dispatcher` | Node agent |
+| `/nodes/<node>/desired/pods/<uid>` | A pod that the node must run, with up to 16 Services, its PVCs, CSI drivers, runtime handler, owner and namespace UID | `dispatcher` | Node agent |
 | `/nodes/<node>/grants<key>` | Permission for the node to read `<key>`, such as a Secret; the value lists the node's pods that use it | `dispatcher` | The store, to authorize the node |
 | `/nodes/<node>/actual/pods/<uid>` | The status of a pod on the node; for a static pod, also its manifest | Node agent | `pod-status`, `mirror-pods` |
-| `/nodes/<node>/desired/volumes/<name>` | A request to create, keep or delete a local volume; removing this key does not delete the data | `local-provisioner` | Node agent |
-| `/nodes/<node>/actual/volumes/<name>` | The result of a volume request: the volume's path or an error | Node agent | `local-provisioner` |
+| `/nodes/<node>/desired/volumes/<name>` | A request to create, keep or delete a local volume, or to use or release a CSI volume; removing this key does not delete the data | `local-provisioner`, `attachdetach` | Node agent |
+| `/nodes/<node>/actual/volumes/<name>` | The result of a volume request: the volume's path or an error | Node agent | `local-provisioner`, `attachdetach` |
 | `/nodes/<node>/desired/ingress/<namespace>.<name>` | An Ingress that the node serves, with its certificates and private keys | `ingress` | Node proxy |
 | `/nodes/<node>/actual/ingress` | Which Ingresses haproxy serves, and which parts of them were skipped | Node proxy | `ingress` |
-| `/nodes/<node>/actual/node` | The node's properties and resources, and whether the agent has seen its Node | Node agent | `node-lifecycle` |
+| `/nodes/<node>/actual/node` | The node's properties, resources and CSI drivers, and whether the agent has seen its Node | Node agent | `node-lifecycle`, `node-storage` |
 | `/nodes/<node>/actual/proxy` | Leased: the proxy's mode and errors, how often it restored modified kernel rules, and a store revision up to which it has applied all changes | Node proxy | `drain`, `node-lifecycle` |
 | `/nodes/<node>/actual/balancer` | Leased: the node's networks, the load balancer addresses that it announces, and the IP families of its BGP sessions | Node proxy | `load-balancer` |
 | `/nodes/<node>/heartbeat` | Leased and empty: the key exists while the node agent is running | Node agent | `node-lifecycle` |
@@ -1978,7 +1977,7 @@ You can combine a controller with the following objects:
 |---|---|---|---|---|
 | HorizontalPodAutoscaler | Varying load | Sets the replica count from the pods' resource usage | CPU and memory metrics only | `autoscaling` |
 | PodDisruptionBudget | Node maintenance | Delays a drain until enough other pods are ready | Applies only to evictions and preemption | `nodes` |
-| PersistentVolumeClaim | Data that outlives pods | Provisions a volume of the requested size on the pod's node | The data stays on that node; no CSI drivers | `storage` |
+| PersistentVolumeClaim | Data that outlives pods | Provisions a volume of the requested size on the pod's node | The data stays on that node, unless you use NFS or a CSI driver | `storage`, `csi` |
 
 ## DaemonSets
 
@@ -2040,6 +2039,8 @@ changes, when a pod runs for 30 minutes, or when you delete the failed pod.
 | `volumes` | Volume types, ConfigMaps, Secrets and service account tokens |
 | `storage` | PersistentVolumeClaims, StorageClasses and local volumes |
 | `rollouts` | Deployment rolling updates, rollbacks and configuration changes |
+| `csi` | NFS exports and CSI drivers, for data that outlives a node |
+| `devices` | GPUs and other devices, and huge pages |
 | `statefulsets` | Pods with stable names and their own storage |
 | `jobs` | One-time and scheduled tasks with Jobs and CronJobs |
 | `autoscaling` | `kubectl top` and the HorizontalPodAutoscaler |
@@ -2341,8 +2342,12 @@ pod's cgroup are calculated in the same way. The node also limits the number of 
 A container that exceeds its memory limit terminates with the reason `OOMKilled` and exit code 137. When the host itself
 runs out of memory, BestEffort pods are killed first and Guaranteed pods last.
 
-You can resize the CPU and memory of a running container, but the pod's QoS class must not change. A pod that started
-without any requests or limits therefore cannot be resized. A memory limit below the current usage is not applied, and
+A pod's `spec.resources` sets CPU and memory for all its containers together. These amounts replace the containers' sums
+for scheduling, quotas and the QoS class. Such a pod cannot be resized.
+
+You can resize the CPU and memory of a running container, but you cannot remove a request or a limit, or change the
+pod's QoS class. A pod that started without any requests or limits therefore cannot be resized.
+A memory limit below the current usage is not applied, and
 the `PodResizeInProgress` condition reports the error.
 
 ## Probes and lifecycle hooks
@@ -2376,8 +2381,7 @@ running, the output of that process is discarded.
   are limited to 64 MiB in total.
 - An image can have up to 200 layers.
 - Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container.
-- `resources.claims` and huge pages are rejected. The scheduler counts requests for extended resources, but containers
-  get no devices.
+- `resources.claims` is rejected. For devices and huge pages, see `keelson help devices`.
 
 """#),
   ManualPage(topic: "runtimes", aliases: [], chapter: "Workloads", title: "Container runtimes and RuntimeClasses", text: #"""
@@ -2477,7 +2481,8 @@ the sender waits, so no data is dropped.
 | WebSocket | `v5.`, `v4.`, `v4.base64.`, `base64.` and plain `channel.k8s.io` | `SPDY/3.1+portforward.k8s.io`; `v4.` and `v4.base64.channel.k8s.io` with `?ports=` |
 | SPDY/3.1 | `v4.`, `v3.`, `v2.` and plain `channel.k8s.io` | `portforward.k8s.io` |
 
-Clients can also read logs over WebSocket, with the protocol `binary.k8s.io` or `base64.binary.k8s.io`.
+Clients can also read logs over WebSocket, with the protocol `binary.k8s.io` or `base64.binary.k8s.io`. A browser can
+send its token as the additional protocol `base64url.bearer.authorization.k8s.io.TOKEN`.
 
 ## Send HTTP requests through the API server
 
@@ -2510,8 +2515,7 @@ While `kubectl proxy` is running, a browser can open the path of a `proxy` subre
 - An exec, attach or port-forward session closes when its API server or node agent stops, or after four hours without
   traffic. The container keeps running. If the connection to the API server breaks or the node agent crashes, SPDY
   clients (kubectl before 1.30) exit with code 0, as if the command had succeeded.
-- Permissions are checked only when an exec, attach or port-forward session starts. Bearer tokens are not accepted in
-  the `Sec-WebSocket-Protocol` header.
+- Permissions are checked only when an exec, attach or port-forward session starts.
 - One `port-forward` session supports at most 512 forwarded connections. The session uses a single TCP connection, so a
   stalled reader on one forwarded connection blocks all the others. A WebSocket port-forward request can list at most 40
   ports in its `?ports=` query parameter.
@@ -2750,12 +2754,14 @@ RuntimeClass `process` run directly on the host, without containers, and cannot 
 
 | Type | Description | Supported fields |
 |---|---|---|
-| `emptyDir` | A directory on the node's disk or in memory, deleted with the pod | `medium: Memory`, `sizeLimit` |
+| `emptyDir` | A directory on the node's disk or in memory, deleted with the pod | `medium`, `sizeLimit` |
 | `hostPath` | A file or directory on the node. Without a `type`, a missing path is created as a directory. | Every `type` |
 | `configMap`, `secret` | One file per key | `items`, `defaultMode`, `optional` |
 | `downwardAPI` | The pod's name, labels, annotations and resources as files | `items`, `defaultMode` |
 | `projected` | ConfigMaps, Secrets, the downward API and `serviceAccountToken` in one directory | The fields of each source, `audience`, `expirationSeconds` |
 | `persistentVolumeClaim` | Data that outlives the pod. See `keelson help storage`. | `readOnly` |
+| `image` | The files of a container image, read-only. The image is pulled when the pod starts. | `reference`, `pullPolicy` |
+| `nfs`, `csi` | Storage outside the node. See `keelson help csi`. | All |
 | `ephemeral` | A PersistentVolumeClaim (PVC) named `<pod>-<volume>`, created and deleted with the pod | `volumeClaimTemplate` |
 
 A pod waits to start if a volume requires a missing ConfigMap, Secret, data key, PVC or host path.
@@ -2792,7 +2798,7 @@ pod, and can miss a Service that was created moments earlier or while no control
 | `subPath`, `subPathExpr` | Mounts part of the volume and creates missing directories. Symbolic links that point outside the volume are rejected. |
 | `readOnly` | Mounts the volume read-only. Other mounts inside the volume remain writable, unless `recursiveReadOnly` is also set. |
 | `mountPropagation` | For a `hostPath` volume, requires the path to be on a shared mount (`mount --make-rshared`). |
-| The pod's `fsGroup` | Sets the group of the files in all volume types except `hostPath`. For a `local` volume, `fsGroupChangePolicy` applies. |
+| The pod's `fsGroup` | Sets the group of the files in all volume types except `hostPath`, `image` and `nfs`. For `local` and CSI volumes, `fsGroupChangePolicy` applies. |
 
 ## Size limits and ephemeral storage
 
@@ -2811,9 +2817,10 @@ that path.
 
 ## Limits
 
-- Keelson rejects huge pages, `volumeDevices`, `mountOptions` and any volume type that is not listed on this page. The
-  error identifies the field. A volume that no container mounts is ignored. A pod with `hostUsers: false` cannot use
-  `hostPath` volumes or PVCs.
+- Keelson rejects any volume type that is not listed on this page. The error identifies the field. A volume that no
+  container mounts is ignored.
+- A pod with `hostUsers: false` gets `hostPath` volumes and PVCs as ID-mapped mounts, so files keep their owners. The file
+  system must support this, as ext4, XFS and btrfs do. Mounts inside such a volume are not visible to the pod.
 - If an image declares a `VOLUME` at a path inside a volume that you mount, files at that path are stored in your
   volume. In contrast, containerd stores them in a separate directory, which it deletes with the container.
 - An environment variable cannot contain binary data. A container does not start while its `env` refers to a ConfigMap
@@ -2853,8 +2860,9 @@ kubectl get pvc data        # Bound, after the pod is scheduled
 ```
 
 The data never moves to another node. Later pods that use the PVC are scheduled to the same node, or stay `Pending`
-until that node is available. If a PVC is `Pending`, `keelson why pvc/data` and `kubectl describe pvc data` show the
-reason. A PVC is not removed while a pod uses it, and a PersistentVolume is not removed while it is bound.
+until that node is available. For data that must outlive a node, see `keelson help csi`. If a PVC is `Pending`,
+`keelson why pvc/data` and `kubectl describe pvc data` show the reason. A PVC is not removed while a pod uses it, and a
+PersistentVolume is not removed while it is bound.
 
 ## StorageClasses
 
@@ -2875,6 +2883,9 @@ the PVC requests. Requests below 16 MiB are rounded up to 16 MiB. The file is st
 directory (`/var/lib/keelson/nodes/NAME` by default). A new volume is empty and writable by all users. File system
 metadata uses part of the space: a 1 GiB volume has room for about 957 MiB of files. `keelson down` unmounts volumes and
 keeps their data, and `keelson down --purge` deletes the data.
+
+The scheduler prefers the nodes that can reserve the space of a pod's new volumes. Each node publishes its limit in the
+Node annotation `keelson.dev/reservable-storage`.
 
 Because a volume's disk space is reserved, writes to the volume succeed even if the node's disk is full. If Keelson
 cannot reserve the space, it creates the volume as a plain directory, as k3s does. These rules apply:
@@ -2936,6 +2947,10 @@ StorageClass. Keelson chooses the smallest volume that satisfies the PVC's size,
 - With `WaitForFirstConsumer`, the pod's node is chosen first, and only the available volumes of that node are
   considered.
 
+The `path` of a `local` volume is a directory or a block device, and `mountOptions` apply to both. The node formats an
+empty device with `fsType` (by default, ext4), and never formats one that has a file system or a partition table. With
+`volumeMode: Block`, the container gets the device itself through `volumeDevices`.
+
 Keelson never deletes the files of a PersistentVolume that you created. With the reclaim policy `Delete` or `Recycle`,
 your PersistentVolume becomes `Failed` when its PVC is deleted.
 
@@ -2960,11 +2975,8 @@ spec:
 
 ## Limits
 
-- CSI drivers are not supported, and nodes mount only `local` and `hostPath` PersistentVolumes. A PVC that waits for a
-  provisioner other than `keelson.dev/local` gets a `CSINotSupported` event.
-- Keelson does not provision a volume for a PVC with `ReadWriteMany`, `ReadOnlyMany`, `volumeMode: Block`, a `selector`
+- The provisioner `keelson.dev/local` creates no volume for a PVC with `ReadWriteMany`, `ReadOnlyMany`, `volumeMode: Block`, a `selector`
   or a `dataSource`. The same applies if the PVC's StorageClass has `parameters` or `mountOptions`.
-- The scheduler does not consider the free disk space of a node.
 - A PersistentVolume refers to its data by an absolute path, so do not move the node directory (by default,
   `/var/lib/keelson/nodes/NAME`).
 - A pod that sets `nodeName` bypasses the scheduler. For that pod, Keelson neither provisions volumes nor enforces
@@ -3075,6 +3087,173 @@ it is never lost.
   signal handler. A container's main process is normally PID 1, which ignores unhandled signals. With
   `shareProcessNamespace`, `hostPID` or the RuntimeClass `process`, the main process is not PID 1, so an unhandled
   `SIGHUP` terminates it.
+
+"""#),
+  ManualPage(topic: "csi", aliases: [], chapter: "Workloads", title: "NFS and CSI volumes", text: #"""
+# NFS and CSI volumes
+
+Use an NFS export or a Container Storage Interface (CSI) driver for data that must outlive a node, or that pods on
+several nodes share. Keelson does not replicate data itself. This example makes an NFS export available as a
+PersistentVolumeClaim (PVC). Install the package `nfs-common` on every node first.
+
+```yaml
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: shared}
+spec:
+  accessModes: [ReadWriteMany]
+  capacity: {storage: 100Gi}
+  mountOptions: [nfsvers=4.1]
+  nfs: {server: 192.0.2.10, path: /srv/shared}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: shared}
+spec:
+  accessModes: [ReadWriteMany]
+  storageClassName: ""
+  volumeName: shared
+  resources: {requests: {storage: 100Gi}}
+```
+
+Use the PVC in a pod as described in `keelson help storage`. A pod can also list an `nfs` volume directly.
+
+## NFS
+
+The node mounts the export for each pod. The node resolves the server's name, so it cannot be the DNS name of a Service.
+`fsGroup` does not apply to NFS volumes, and the requested size is not enforced. If a mount fails, the pod gets a
+`FailedMount` event and the node retries.
+
+Nothing prevents two nodes from mounting the same export, whatever the access mode is. Before you force-delete a
+database's pod on a node that is not responding, power the node off.
+
+## CSI drivers
+
+Install a driver with its own manifests or Helm chart, and keep the default kubelet directory `/var/lib/kubelet`. The
+standard sidecars, such as external-provisioner, external-attacher, external-resizer and node-driver-registrar, run
+unchanged. These commands show the drivers of each node, and the attached volumes:
+
+```sh
+kubectl get csinodes
+kubectl get volumeattachments
+```
+
+A node has a CSINode once a driver has registered on it.
+
+| Feature | Behavior |
+|---|---|
+| Topology | The driver's topology becomes labels of the Node. If a label already has another value, the Node gets an `InvalidTopology` event and the driver is not listed in the CSINode. |
+| Scheduling | The scheduler respects the driver's volume limit for each node, and its CSIStorageCapacity objects. |
+| Expansion | Increase the PVC's request. The node expands the file system while a pod has it mounted. |
+| Block volumes | Set `volumeMode: Block` in the PVC, and use `volumeDevices` in the container. |
+| Inline volumes | A pod's `csi` volume requires a CSIDriver with the lifecycle mode `Ephemeral`. Attributes that begin with `csi.storage.k8s.io/` are not passed to the driver. |
+| CSIDriver fields | `attachRequired`, `podInfoOnMount`, `fsGroupPolicy`, `tokenRequests` and `storageCapacity` work as in Kubernetes. With `requiresRepublish`, a volume is published again every minute. |
+| Secrets | The node reads a volume's Secrets for each call to the driver, and does not store them. |
+| Statistics | The node asks for usage every minute, and exports it as `kubelet_volume_stats_*`. |
+
+A deleted pod stays `Terminating` until its NFS and CSI volumes are unmounted. Therefore, delete a driver's pods and
+volumes before you uninstall the driver.
+
+## When a node fails
+
+A `ReadWriteOnce` volume is attached to one node at a time. A pod on another node waits with a `Multi-Attach error`
+event until the first node has confirmed that the volume is unmounted. Kubernetes forces the detach after six minutes.
+Keelson never does, because a node that is only disconnected may still be writing.
+
+To move the volumes of a failed node, power the node off, and then run the following command or delete the Node:
+
+```sh
+kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+```
+
+After a reboot, a node mounts CSI volumes only once it has reached the store (Keelson's etcd), because they may have
+been attached to another node in the meantime.
+
+## The kubelet directory
+
+Drivers and device plugins have their sockets in `/var/lib/kubelet`, and volumes are mounted there. The first node on a
+host uses that directory, unless a Kubernetes kubelet has used it. The link `/var/lib/kubelet/keelson-node` shows which
+node that is.
+
+Any other node on the host, such as the second node of `keelson up --nodes 2`, uses `kubelet/` in its node directory.
+Its pods get that directory for `hostPath` volumes in `/var/lib/kubelet`. Drivers that mount volumes in the host's mount
+namespace do not work on such a node.
+
+## Limits
+
+- `keelson backup` copies only local volumes. Back up NFS and CSI volumes with the tools of their storage system.
+- `keelson down` unmounts CSI volumes without calling their drivers, as a reboot does. The volumes stay attached.
+- NFS does not support ID-mapped mounts, so a pod with `hostUsers: false` cannot use it.
+- Volume types that Kubernetes has migrated to CSI, such as `awsElasticBlockStore`, are not translated. Use `csi` in the
+  PersistentVolume.
+
+"""#),
+  ManualPage(topic: "devices", aliases: [], chapter: "Workloads", title: "GPUs, devices and huge pages", text: #"""
+# GPUs, devices and huge pages
+
+Install a device plugin to give containers a GPU or another device. Keelson implements the kubelet's device plugin API
+`v1beta1`, so a vendor's DaemonSet runs unchanged. The plugin's resource then appears in `kubectl describe node`, and a
+container requests it as a limit:
+
+```yaml
+apiVersion: v1
+kind: Pod
+metadata: {name: trainer}
+spec:
+  containers:
+  - name: trainer
+    image: busybox
+    command: [sh, -c, "ls /dev; sleep 3600"]
+    resources: {limits: {nvidia.com/gpu: 1}}
+```
+
+## Device plugins
+
+A device belongs to one pod until that pod's containers have ended. The allocation is stored on the node, so it lasts
+across restarts of containers, the plugin and the node agent. A container can reuse the devices of the init containers
+that ran before it.
+
+Unhealthy devices, and all devices of a plugin that has disconnected, are not allocatable. Running pods keep theirs. If
+no device is free or the plugin is not registered, a pod waits in `ContainerCreating` with a `FailedAllocateDevices`
+event. In Kubernetes such a pod fails.
+
+A node remembers the resources of its plugins in the file `device-resources` in its node directory. After you uninstall a
+plugin, the resource's capacity is 0. An extended resource that no plugin has provided is only counted for scheduling.
+
+Plugins register in `/var/lib/kubelet`. For several nodes on one host, see `keelson help csi`.
+
+## Container Device Interface
+
+A plugin can name Container Device Interface (CDI) devices. The node reads their definitions from `/etc/cdi` and
+`/var/run/cdi` at each start of the container. It applies device files, mounts, environment variables, groups, and the
+hooks that run before the container starts. A definition with any other edit, or with a `poststart` or `poststop` hook,
+keeps the container from starting, and the error names the field.
+
+For a plugin that needs its own OCI runtime, such as `nvidia-container-runtime`, see `keelson help runtimes`.
+
+## Huge pages
+
+Reserve pages on the host, for example with `sysctl vm.nr_hugepages=512`. Within a minute, the node reports them as a
+resource such as `hugepages-2Mi`, and subtracts them from its allocatable memory. The host needs the `hugetlb` cgroup
+controller.
+
+```yaml
+  containers:
+  - name: db
+    image: postgres
+    resources: {limits: {hugepages-2Mi: 256Mi, memory: 1Gi}}
+    volumeMounts: [{name: pages, mountPath: /hugepages}]
+  volumes: [{name: pages, emptyDir: {medium: HugePages}}]
+```
+
+A container can use only the huge pages that it requests. Beyond that, `mmap` fails. The volume is optional. If the pod
+requests several page sizes, name one in the medium, as in `HugePages-2Mi`.
+
+## Limits
+
+- Dynamic Resource Allocation (`resourceClaims`) and the pod resources API are not supported.
+- The node does not align devices with CPUs by NUMA node.
+- Pods that run directly on the host, without containers, get no allocation. They can access all devices.
 
 """#),
   ManualPage(topic: "statefulsets", aliases: [], chapter: "Workloads", title: "StatefulSets", text: #"""
@@ -3408,6 +3587,7 @@ pod. The remaining node with the highest score is chosen, and ties are broken ra
 | NodePorts | Have the pod's host ports free |
 | NodeResourcesFit | Have capacity for one more pod and for its CPU, memory, ephemeral storage, huge pages and extended resources |
 | VolumeBinding, VolumeZone, VolumeRestrictions | Be able to access or provision the pod's volumes |
+| NodeVolumeLimits | Stay within the number of volumes that its CSI drivers allow |
 | PodTopologySpread | Satisfy every `DoNotSchedule` topology spread constraint |
 | InterPodAffinity | Satisfy the pod's required affinity and anti-affinity, and the anti-affinity of other pods |
 
@@ -3706,7 +3886,8 @@ legacy discovery and in `/openapi/v3`.
   object's size in bytes. After the limit is reached, the remaining cells are empty. Each step in evaluating a column's
   JSONPath also counts as one byte toward the limit.
 - To replace Keelson's built-in metrics API with a server such as metrics-server, set `spec.service` in the APIService
-  `v1beta1.metrics.k8s.io`. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
+  `v1beta1.metrics.k8s.io`. Before you install metrics-server with Helm, run
+  `kubectl delete apiservice v1beta1.metrics.k8s.io`, because Helm does not adopt existing objects. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
   APIServices.
 - HorizontalPodAutoscalers do not query extension API servers for custom or external metrics (`keelson help autoscaling`).
 - `/openapi/v2` does not include the APIs of extension API servers.
@@ -5477,8 +5658,18 @@ The API server checks the client certificate first, and then the bearer token. A
 |---|---|---|
 | Client certificate | The subject's CN; each O is a group | See "Client certificates for users and nodes" |
 | Service account token | `system:serviceaccount:NAMESPACE:NAME` | `kubectl create token NAME` |
+| Token in a Secret | `system:serviceaccount:NAMESPACE:NAME` | See "Tokens that do not expire" |
 | OIDC ID token | The value of a configurable claim | `--oidc-issuer-url`, `--oidc-client-id` |
 | Bootstrap token | `system:bootstrap:ID` | `--enable-bootstrap-token-auth` |
+
+## Tokens that do not expire
+
+For a tool that cannot renew its token, create a Secret of the type `kubernetes.io/service-account-token` with the
+annotation `kubernetes.io/service-account.name`. Once that service account exists, Keelson adds the keys `token`, `ca.crt`
+and `namespace`. To revoke the token, delete the Secret. The Secret is deleted with its service account.
+
+The controller manager signs these tokens with `--service-account-private-key-file`. `keelson up` and `keelson init` set
+this flag.
 
 ## Client certificates for users and nodes
 
@@ -6647,9 +6838,9 @@ The output starts with the processes on this host. The cluster follows:
   Backup:      none yet
 
   HOST  STATUS           VERSION  NODE      DISK FREE  CLOCK  CERTS  CA
-  c1    OK               0.1.8    Ready     76.4 GiB   +0s    364d   3649d
-  c2    OK               0.1.8    Ready     76.4 GiB   +0s    364d   3649d
-  c3    HostUnreachable  0.1.8    NotReady  ?          ?      ?      ?
+  c1    OK               0.1.9    Ready     76.4 GiB   +0s    364d   3649d
+  c2    OK               0.1.9    Ready     76.4 GiB   +0s    364d   3649d
+  c3    HostUnreachable  0.1.9    NotReady  ?          ?      ?      ?
 
   WARNING HostUnreachable: host c3 (10.0.0.3) is unreachable: connection timed out; the store loses quorum if one more member fails
     -> start the host and check its network; if it is running, run 'keelson status' there
@@ -6846,7 +7037,7 @@ keelson why pvc/data
 | Cause | Fix |
 |---|---|
 | No pod uses the PVC (`WaitForFirstConsumer`) | Create the pod. The volume is provisioned when the pod is scheduled |
-| The StorageClass does not exist or requires a CSI driver | Recreate the PVC with the class `local-path` |
+| The StorageClass does not exist, or its CSI driver is not running | Install the driver (`keelson help csi`), or recreate the PVC with the class `local-path` |
 | The PVC requests `ReadWriteMany` or `volumeMode: Block` | Recreate the PVC with `ReadWriteOnce` and the default volume mode |
 | The pod sets `nodeName`, which bypasses the scheduler | Use `nodeSelector` instead |
 
@@ -7570,7 +7761,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.8`.
+node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.9`.
 
 ## Version skew policy
 
@@ -8231,7 +8422,7 @@ running is lost until the directory is writable again. The node agent logs a war
 
 A node that runs containers creates `/var/lib/kubelet` with the subdirectories `pods`, `plugins`, `plugins_registry`,
 `device-plugins` and `pod-resources`, so that pods can mount them as `hostPath` volumes. Keelson does not remove these
-directories.
+directories. For a host with several nodes or with a kubelet, see `keelson help csi`.
 
 The volumes of pods are in `/var/lib/keelson/nodes/NODE/pods/UID/volumes`. To exclude their mounts from node-exporter,
 add `var/lib/keelson/.+` to its `--collector.filesystem.mount-points-exclude` pattern.
@@ -8251,8 +8442,7 @@ connection that closes without sending any data, such as a TCP health check, is 
 - If a pod started before you upgraded from a Keelson release without the `--pod-logs-dir` flag, its logs stay in the
   node's data directory. To make these logs available to collectors, recreate the pod, for example with
   `kubectl rollout restart`.
-- The subdirectories of `/var/lib/kubelet` are empty. Nodes do not register CSI drivers or device plugins, and do not
-  serve the pod resources API. Backup tools do not find volumes in `/var/lib/kubelet/pods`.
+- Nodes do not serve the pod resources API. Backup tools find only NFS and CSI volumes in `/var/lib/kubelet/pods`.
 
 """#),
   ManualPage(topic: "why", aliases: [], chapter: "Operations", title: "Diagnose an object with keelson why", text: #"""
@@ -8768,7 +8958,8 @@ has just started.
 
 ## Health checks and metrics
 
-`/livez` and `/readyz` accept `?verbose` and `?exclude=NAME`. Each check also has its own path, such as `/readyz/etcd`.
+`/healthz` includes the check `etcd`. All of `/healthz`, `/livez` and `/readyz` accept `?verbose` and `?exclude=NAME`.
+Each check also has its own path, such as `/readyz/etcd`.
 `/readyz` does not include the `etcd` check, because the API server can still serve cached reads when the store has lost
 quorum. `/metrics` uses the metric names of kube-apiserver.
 
@@ -8784,7 +8975,7 @@ quorum. `/metrics` uses the metric names of kube-apiserver.
 - **Pod access:** logs, exec, attach and port forwarding are relayed to the node agent. The `proxy` subresource forwards
   HTTP requests to a pod or Service. See `keelson help exec`.
 - **Other endpoints:** `kubectl get componentstatuses`, `/.well-known/openid-configuration`, `/openid/v1/jwks` and
-  `/api/v1/watch/...` work as in kube-apiserver.
+  `/api/v1/watch/...` work as in kube-apiserver. A watch can also use a WebSocket.
 
 ## Supported kinds
 
@@ -8801,7 +8992,6 @@ quorum. `/metrics` uses the metric names of kube-apiserver.
 | Webhook configurations, admission policies and policy bindings | `keelson help admission` |
 | CustomResourceDefinition, APIService | `keelson help custom-resources` |
 | FlowSchema, PriorityLevelConfiguration | See "API Priority and Fairness" |
-| CSIDriver, CSINode, CSIStorageCapacity, VolumeAttachment | These objects are validated and stored, but have no effect |
 
 ## Node authorization and Leases
 
@@ -8939,7 +9129,6 @@ object exceeds one of these two limits, you can still read it, delete it, or upd
 
 - The API server does not encrypt individual resources such as Secrets. For encryption at rest, encrypt the store's files
   (`keelson help encryption`).
-- Secrets of the type `kubernetes.io/service-account-token` are not populated with a token. Use `kubectl create token`.
 - Creating a second ServiceCIDR does not extend the range of cluster IPs for Services.
 - Each API server retains the last 20,000 changes, up to 32 MiB, so that clients can resume watches. A watch that starts
   before the oldest retained change fails with status 410, and the client must list the objects again.
@@ -11443,6 +11632,7 @@ flags:
 | `load-balancer` | Assigns addresses and nodes to LoadBalancer Services, or manages cloud load balancers: `keelson help load-balancers` |
 | `kubernetes-service` | Maintains the Service `default/kubernetes` at 10.96.0.1, port 443 |
 | `serviceaccount` | Creates the ServiceAccount `default` in every namespace |
+| `serviceaccount-token` | Fills service account token Secrets: `keelson help authentication` |
 | `root-ca-certificate-publisher` | Creates the ConfigMap `kube-root-ca.crt` in every namespace |
 | `resourcequota` | Calculates the quota usage of each namespace, and releases the usage of deleted objects |
 | `priorityclass` | Creates the two system PriorityClasses |
@@ -11451,6 +11641,8 @@ flags:
 | `storageclass` | Creates the StorageClass `local-path` |
 | `persistentvolume-binder` | Binds PVCs to PersistentVolumes and updates the phases of both: `keelson help storage` |
 | `local-provisioner` | Provisions, expands and deletes local volumes on the nodes' disks |
+| `attachdetach` | Attaches CSI volumes to nodes, detaches them, and completes their resizing: `keelson help csi` |
+| `node-storage` | Publishes the CSI drivers of each node, and its space for local volumes |
 | `ephemeral-volume` | Creates a PVC for each `ephemeral` volume of a pod |
 | `storage-protection` | Delays the deletion of PVCs and PersistentVolumes while they are in use |
 | `service-address` | Maintains the ServiceCIDR for `--service-cidr` and an IPAddress per allocated address; releases unused addresses and node ports |
