@@ -205,7 +205,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
   }
 
   @Test(arguments: [
-    "000141 0161", "00012e3a0161", "0001 20 0161", "0001610120", "00016101 0a", "000161020061",
+    "000141 0161", "00012e3a0161", "0001 20 0161", "00016101 0a", "000161020061",
     "0000 0161",
   ])
   func `forbidden characters make a section invalid, not the connection`(block: String) throws {

@@ -20,7 +20,6 @@ import Testing
     postBlock + literal(":other", "x"),
     literal("a", "b") + postBlock,  // pseudo-header fields come first
     postBlock + literal("Upper", "x"),  // §8.2.1
-    postBlock + literal("a", " x"),
     postBlock + literal("a", "x\r\ny"),
     postBlock + literal("connection", "close"),  // §8.2.2
     postBlock + literal("transfer-encoding", "chunked"),

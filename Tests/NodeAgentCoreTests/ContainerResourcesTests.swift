@@ -56,12 +56,9 @@ import Testing
     }
   }
 
-  @Test func `claims and huge pages are refused by name`() {
-    let asked: JSONValue = [
-      "resources": ["claims": [["name": "a"]], "limits": ["hugepages-2Mi": "2Mi"]]
-    ]
-    let fields = ["c.resources.claims", "c.resources.limits.hugepages-2Mi"]
-    #expect(throws: PodError.notHonoured(fields: fields)) {
+  @Test func `claims are refused by name`() {
+    let asked: JSONValue = ["resources": ["claims": [["name": "a"]]]]
+    #expect(throws: PodError.notHonoured(fields: ["c.resources.claims"])) {
       try ContainerResources(PodReader(asked, path: "c"))
     }
   }

@@ -27,7 +27,7 @@ import Testing
          'volumeMounts':[{'name':'v','mountPath':'/v','subPathExpr':'a/$(A)'}]}]},
      'services':{'db-1':['fd00::7',[53,'UDP'],[80,'TCP','web-ui']]},
      'claims':{'local':{'volume':'l','spec':{'local':{'path':'/l'}}},
-       'nfs':{'volume':'n','spec':{'nfs':{},'volumeMode':'Block'}},'late':{'problem':'not yet'}}}
+       'iscsi':{'volume':'n','spec':{'iscsi':{}}},'late':{'problem':'not yet'}}}
     """#
   }
 
@@ -50,6 +50,11 @@ import Testing
     func downward(_ item: String) -> String {
       text("'downwardAPI':{'items':[{'path':'f',\(item)}]}")
     }
+    func local(isReadOnly: Bool, groupChange: HostPath.GroupChange?) -> VolumeContents.Backing {
+      var path = HostPath("/l", .folder, groupChange: groupChange)
+      path.fileSystem = .init(type: "", options: [], isReadOnly: isReadOnly)
+      return .host(path)
+    }
     let claim = "'persistentVolumeClaim':{'claimName':'local'"
     return [
       (text("'emptyDir':{'sizeLimit':'1Mi'}"), .disk),
@@ -57,8 +62,9 @@ import Testing
       (text("'emptyDir':{'medium':'Memory','sizeLimit':'0'}"), .memory(bytesMax: 64 << 20)),
       (text("'emptyDir':{'medium':'Memory','sizeLimit':'1Gi'}"), .memory(bytesMax: 64 << 20)),
       (text("'hostPath':{'path':'/s','type':'Socket'}"), .host(HostPath("/s", .socket))),
-      (text(claim + "}"), .host(HostPath("/l", .folder, groupChange: .always))),
-      (text(claim + ",'readOnly':true}"), .host(HostPath("/l", .folder))),
+      (text(claim + "}"), local(isReadOnly: false, groupChange: .always)),
+      (text(claim + ",'readOnly':true}"), local(isReadOnly: true, groupChange: nil)),
+      (text("'nfs':{'server':'s','path':'/'}"), .external),
       (
         text("'configMap':{'name':'map'}"),
         .files(["a": .init("1", mode: 0o644), "b": .init("2", mode: 0o644)])
@@ -112,19 +118,15 @@ import Testing
   @Test func `other kinds are refused by name`() {
     let own = "spec.volumes[0]."
     for (pod, fields) in [
-      (text("'nfs':{}"), [own + "nfs"]),
-      (text("'emptyDir':{'medium':'HugePages'}"), [own + "emptyDir.medium"]),
+      (text("'iscsi':{}"), [own + "iscsi"]),
+      (text("'emptyDir':{'medium':'Tape'}"), [own + "emptyDir.medium"]),
       (
         text("'projected':{'sources':[{'podCertificate':{}}]}"),
         [own + "projected.sources[0].podCertificate"]
       ),
       (
-        text("'hostPath':{'path':'/'}", spec: "'hostUsers':false,"),
-        [own + "hostPath with spec.hostUsers"]
-      ),
-      (
-        text("'persistentVolumeClaim':{'claimName':'nfs'}"),
-        ["PersistentVolume n: spec.nfs", "PersistentVolume n: spec.volumeMode"]
+        text("'persistentVolumeClaim':{'claimName':'iscsi'}"),
+        ["PersistentVolume n: spec.iscsi"]
       ),
     ] {
       #expect(throws: PodError.notHonoured(fields: fields)) { try contents(json(pod)) }

@@ -81,7 +81,9 @@ class NFS(lab.Case):
     def test_a_missing_export_is_reported_and_a_read_only_one_cannot_be_written(self):
         source = {"nfs": {"server": self.server, "path": "/later", "readOnly": True}}
         self.create(lab.pod("reader", "cat /data/file; touch /data/x; echo done; sleep 3600", **with_volume(source)))
-        lab.until(lambda: "No such file or directory" in self.describe("reader"), lambda: self.describe("reader"))
+        failures = lab.until(lambda: [each["message"] for each in self.events("reader") if each["reason"] == "FailedMount"],
+                             lambda: self.describe("reader"))
+        self.assertIn("No such file or directory", failures[0])
         (self.export / "draft").mkdir()
         (self.export / "draft/file").write_text("shared\n")
         shutil.move(self.export / "draft", self.export / "later")
