@@ -17,7 +17,7 @@ def image() -> bytes:
     root, programs = Path(supplies.postgresql()), "usr/lib/postgresql/15/bin"
     binaries = [root / programs / name for name in ("postgres", "initdb", "psql")]
     libraries = set(re.findall(r"(/\S+) \(0x", lab.run("ldd", *map(str, binaries)).stdout))
-    users = Path(lab.SCRATCH, "passwd")
+    users = Path(f"{lab.SCRATCH}/passwd")
     users.write_text("postgres:x:999:999::/:/bin/sh\n")
     layer = io.BytesIO()
     with tarfile.open(fileobj=layer, mode="w", dereference=True) as archive:

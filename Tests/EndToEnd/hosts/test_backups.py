@@ -9,7 +9,6 @@ import shutil
 import struct
 import tarfile
 import time
-from pathlib import Path
 
 import lab
 import machines

@@ -37,12 +37,12 @@ struct LocalFileSystem {
     }
     defer { extendLifetime(lock) }
     if isDevice { arguments += ["-t", try prepareDevice()] }
-    try HostProgram("mount").run(arguments, timeout: Self.timeout)
+    try VolumeProgram("mount").run(arguments, timeout: Self.timeout)
   }
 
   /// Formats an empty device, or checks its file system. Returns the file system's type.
   private func prepareDevice() throws(HostFailure) -> String {
-    let probe = try HostProgram("blkid").attempt(
+    let probe = try VolumeProgram("blkid").attempt(
       ["-p", "-o", "export", source], timeout: Self.timeout)
     // blkid also exits with 2 if it cannot read the device, but then it prints an error.
     if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty { return try format() }
@@ -58,7 +58,7 @@ struct LocalFileSystem {
     }
     // With -M, a device that another pod has mounted is skipped. 4 means that errors remain.
     if !settings.isReadOnly,
-      try HostProgram("fsck").attempt(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
+      try VolumeProgram("fsck").attempt(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
         & 4 != 0
     {
       throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")
@@ -72,7 +72,7 @@ struct LocalFileSystem {
     }
     let type = settings.type.isEmpty ? "ext4" : settings.type
     let options = type.hasPrefix("ext") ? ["-m", "0"] : []
-    try HostProgram("mkfs." + type).run(options + [source], timeout: Self.timeout)
+    try VolumeProgram("mkfs." + type).run(options + [source], timeout: Self.timeout)
     return type
   }
 }

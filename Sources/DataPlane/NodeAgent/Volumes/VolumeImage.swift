@@ -15,7 +15,7 @@ struct VolumeImage {
   /// Says why this host cannot make images; nil where it may be able to.
   static var obstacle: String? {
     do throws(HostFailure) {
-      _ = try (HostProgram("mke2fs"), HostProgram("mount"))
+      _ = try (VolumeProgram("mke2fs"), VolumeProgram("mount"))
       return nil
     } catch {
       return error.message
@@ -156,12 +156,12 @@ struct VolumeImage {
 
   @discardableResult
   private static func run(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
-    try HostProgram(name).run(arguments, timeout: patience)
+    try VolumeProgram(name).run(arguments, timeout: patience)
   }
 
   private static func attempt(
     _ name: String, _ arguments: [String]
   ) throws(HostFailure) -> ProgramRun {
-    try HostProgram(name).attempt(arguments, timeout: patience)
+    try VolumeProgram(name).attempt(arguments, timeout: patience)
   }
 }

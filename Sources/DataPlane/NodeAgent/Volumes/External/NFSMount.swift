@@ -7,7 +7,7 @@ struct NFSMount {
   let path: String
 
   /// Checks that the node can mount NFS.
-  static func checkHost() throws(HostFailure) { _ = try HostProgram("mount.nfs") }
+  static func checkHost() throws(HostFailure) { _ = try VolumeProgram("mount.nfs") }
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostFailure) {
     if Mounts.isMountPoint(path) { return }
@@ -16,7 +16,7 @@ struct NFSMount {
     // mount.nfs would retry for two minutes. The agent reports each failure and retries itself.
     // With `bg` it would return before the export is mounted.
     let all = ["retry=0"] + options + ["fg"] + (isReadOnly ? ["ro"] : [])
-    try HostProgram("mount").run(
+    try VolumeProgram("mount").run(
       ["-t", "nfs", "-o", all.joined(separator: ","), "--source", export, "--target", path],
       timeout: .seconds(60))
     guard Mounts.isMountPoint(path) else { throw HostFailure("mount did not mount \(export)") }
@@ -26,7 +26,7 @@ struct NFSMount {
   /// detached, and the kernel writes the data when the server is back.
   func unmount() throws(HostFailure) {
     guard Mounts.isMountPoint(path) else { return }
-    let umount = try HostProgram("umount")
+    let umount = try VolumeProgram("umount")
     // These options keep umount from accessing the export.
     let arguments = ["--no-canonicalize", "--internal-only", path]
     if (try? umount.run(arguments, timeout: .seconds(30))) == nil, Mounts.isMountPoint(path) {

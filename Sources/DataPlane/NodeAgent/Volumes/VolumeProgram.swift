@@ -3,10 +3,11 @@ import Linux
 import NodeAgentCore
 
 /// A program of the host that volumes need, such as mount(8).
-struct HostProgram {
+struct VolumeProgram {
   private let name: String
   private let path: String
 
+  private static let errorLengthMax = 512
   private static let packages = [
     "mount": "mount", "umount": "mount", "losetup": "mount", "blkid": "util-linux",
     "fsck": "util-linux", "mount.nfs": "nfs-common", "mkfs.xfs": "xfsprogs",
@@ -28,7 +29,12 @@ struct HostProgram {
   @discardableResult
   func run(_ arguments: [String], timeout: Duration) throws(HostFailure) -> String {
     let run = try attempt(arguments, timeout: timeout)
-    guard run.hasSucceeded else { throw HostFailure("\(name) failed: \(run.complaint)") }
+    guard run.hasSucceeded else {
+      // mount.nfs prints the cause last, after the errors of the other versions that it tried.
+      let lines = run.errors.text.split(byte: "\n").suffix(4).joined(separator: " ")
+      let cause = lines.isEmpty ? run.complaint : String(lines.suffix(Self.errorLengthMax))
+      throw HostFailure("\(name) failed: \(cause)")
+    }
     return run.output.text
   }
 
