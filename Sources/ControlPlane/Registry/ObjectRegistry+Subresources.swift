@@ -73,6 +73,7 @@ extension ObjectRegistry {
     case .resize:
       precondition(kind == .pod, "pods are resized")
       object.edit("spec") { spec in
+        spec["resources"] = json["spec"]?["resources"]
         for list in ["containers", "initContainers"] {
           takeResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
         }

@@ -2343,7 +2343,8 @@ A container that exceeds its memory limit terminates with the reason `OOMKilled`
 runs out of memory, BestEffort pods are killed first and Guaranteed pods last.
 
 A pod's `spec.resources` sets CPU and memory for all its containers together. These amounts replace the containers' sums
-for scheduling, quotas and the QoS class. Such a pod cannot be resized.
+for scheduling, quotas and the QoS class. A container without a limit of its own gets that of the pod. Such a pod cannot
+be resized. Huge pages can be set only in containers.
 
 You can resize the CPU and memory of a running container, but you cannot remove a request or a limit, or change the
 pod's QoS class. A pod that started without any requests or limits therefore cannot be resized.
@@ -2795,7 +2796,7 @@ pod, and can miss a Service that was created moments earlier or while no control
 
 | Field | Behavior |
 |---|---|
-| `subPath`, `subPathExpr` | Mounts part of the volume and creates missing directories. Symbolic links that point outside the volume are rejected. |
+| `subPath`, `subPathExpr` | Mounts part of the volume and creates missing directories, except in an `image` volume. Symbolic links that point outside the volume are rejected. |
 | `readOnly` | Mounts the volume read-only. Other mounts inside the volume remain writable, unless `recursiveReadOnly` is also set. |
 | `mountPropagation` | For a `hostPath` volume, requires the path to be on a shared mount (`mount --make-rshared`). |
 | The pod's `fsGroup` | Sets the group of the files in all volume types except `hostPath`, `image` and `nfs`. For `local` and CSI volumes, `fsGroupChangePolicy` applies. |
@@ -3145,7 +3146,7 @@ A node has a CSINode once a driver has registered on it.
 | Topology | The driver's topology becomes labels of the Node. If a label already has another value, the Node gets an `InvalidTopology` event and the driver is not listed in the CSINode. |
 | Scheduling | The scheduler respects the driver's volume limit for each node, and its CSIStorageCapacity objects. |
 | Expansion | Increase the PVC's request. The node expands the file system while a pod has it mounted. |
-| Block volumes | Set `volumeMode: Block` in the PVC, and use `volumeDevices` in the container. |
+| Block volumes | Set `volumeMode: Block` in the PVC, and use `volumeDevices` in the container. The device file belongs to root. |
 | Inline volumes | A pod's `csi` volume requires a CSIDriver with the lifecycle mode `Ephemeral`. Attributes that begin with `csi.storage.k8s.io/` are not passed to the driver. |
 | CSIDriver fields | `attachRequired`, `podInfoOnMount`, `fsGroupPolicy`, `tokenRequests` and `storageCapacity` work as in Kubernetes. With `requiresRepublish`, a volume is published again every minute. |
 | Secrets | The node reads a volume's Secrets for each call to the driver, and does not store them. |

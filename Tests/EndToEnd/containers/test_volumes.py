@@ -203,8 +203,8 @@ class Storage(Case):
         self.assertEqual((self.host / "old").read_text(), "new\n")
 
     def test_another_kind_is_refused_by_name(self):
-        self.create(pod("driver", "true", {"v": {"csi": {"driver": "disks.example"}}}))
-        self.wait_held("driver", "spec.volumes[0].csi")
+        self.create(pod("driver", "true", {"v": {"flexVolume": {"driver": "disks.example"}}}))
+        self.wait_held("driver", "spec.volumes[0].flexVolume")
 
     def test_a_volume_that_no_container_mounts_is_ignored(self):
         volumes = {"v": {"emptyDir": {}}, "unused": {"nfs": {"server": "nfs.test", "path": "/"}}}

@@ -182,6 +182,12 @@ extension Validator {
     within("spec") { validator in
       validator.podSpec(spec, isTemplate: false)
       validator.trimmedImages(of: spec)
+      validator.each("volumes", of: spec) { validator, volume, _ in
+        guard let image = volume["image"]?.object, (image["reference"]?.string ?? "").isEmpty else {
+          return
+        }
+        validator.required("image.reference")
+      }
     }
     deletionCost(of: object)
   }

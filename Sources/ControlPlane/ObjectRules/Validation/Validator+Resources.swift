@@ -51,8 +51,8 @@ extension Validator {
     resources(own)
     for field in ["limits", "requests"] {
       for name in ResourceSums(own[field]).names
-      where !PodSums.podLevel.contains(name) && !ResourceNames.isHugePages(name) {
-        unsupported("\(field)[\(name)]", name, ["cpu", "hugepages-", "memory"])
+      where !PodSums.podLevel.contains(name) {
+        unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
     let (requests, limits) = (ResourceSums(own["requests"]), ResourceSums(own["limits"]))

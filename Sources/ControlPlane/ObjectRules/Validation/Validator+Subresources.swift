@@ -82,8 +82,8 @@ extension Validator {
   mutating func resize(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
-    guard before["resources"] == nil else {
-      return forbidden(nil, "pods with pod-level resources cannot be resized")
+    guard before["resources"] == nil, spec["resources"] == nil else {
+      return forbidden("spec.resources", "pods with pod-level resources cannot be resized")
     }
     let oldClass = PodDefaults.qosClass(of: before)
     within("spec") { validator in

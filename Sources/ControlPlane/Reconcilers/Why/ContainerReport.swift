@@ -77,7 +77,8 @@ struct ContainerReport {
 
   /// Explains a container failure that will not resolve automatically; nil if there is none.
   var trouble: Explanation? {
-    let image = spec?.image ?? ""
+    let image = awaitedVolumeImage ?? spec?.image ?? ""
+    let policy = awaitedVolumeImage == nil ? "imagePullPolicy" : "the volume's pullPolicy"
     switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
       return Explanation(
@@ -85,8 +86,8 @@ struct ContainerReport {
         remedy: "check the image name, the registry and the pod's imagePullSecrets")
     case "ErrImageNeverPull":
       return Explanation(
-        "the image \(image) is not on the node, and imagePullPolicy is Never",
-        remedy: "load it with 'keelson image load', or change imagePullPolicy")
+        "the image \(image) is not on the node, and \(policy) is Never",
+        remedy: "load it with 'keelson image load', or change \(policy)")
     case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
       return Explanation(
         "\(title) cannot be created", waitingMessage ?? "the node reported no reason")
@@ -95,6 +96,14 @@ struct ContainerReport {
       return Explanation(
         "\(title) keeps exiting", "after \(counted(restarts, "restart")) it \(ending)",
         remedy: remedy)
+    }
+  }
+
+  /// The image of a volume, if the container waits for that and not for its own.
+  private var awaitedVolumeImage: String? {
+    let volumes = CoreV1.Pod(pod).spec.value["volumes"]?.array ?? []
+    return volumes.compactMap { $0["image"]?["reference"]?.string }.first {
+      $0 != spec?.image && waitingMessage?.contains(bytes: "image \"\($0)\"") == true
     }
   }
 

@@ -37,7 +37,12 @@ struct LocalFileSystem {
     }
     defer { extendLifetime(lock) }
     if isDevice { arguments += ["-t", try prepareDevice()] }
-    try VolumeProgram("mount").run(arguments, timeout: Self.timeout)
+    do throws(HostFailure) {
+      try VolumeProgram("mount").run(arguments, timeout: Self.timeout)
+    } catch  where !settings.options.isEmpty {
+      throw HostFailure(
+        "\(error.message) (mountOptions: \(settings.options.joined(separator: ",")))")
+    }
   }
 
   /// Formats an empty device, or checks its file system. Returns the file system's type.

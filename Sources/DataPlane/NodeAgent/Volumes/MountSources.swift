@@ -46,7 +46,7 @@ struct MountSources {
     }
     if mount.subPath.isEmpty { return root }
     do throws(Errno) {
-      let found = try Self.locate(mount.subPath, in: root)
+      let found = try Self.locate(mount.subPath, in: root, creates: mount.createsSubPath)
       // The copies of other pods' mounts would keep them from being removed.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
       try makePin(pin, isFolder: found.status().kind == .folder)
@@ -116,8 +116,10 @@ struct MountSources {
     }
   }
 
-  /// Finds a path beneath a volume. Missing folders are made, with the volume's mode and owners.
-  private static func locate(_ path: String, in volume: String) throws(Errno) -> FileDescriptor {
+  /// Finds a path beneath a volume. New directories get the volume's mode and owners.
+  private static func locate(_ path: String, in volume: String, creates: Bool = true) throws(Errno)
+    -> FileDescriptor
+  {
     let root = try Files.open(volume, [.read, .folder])
     let model = try root.status()
     var found = try root.duplicate()
@@ -129,7 +131,7 @@ struct MountSources {
       } catch .crossesDevices {
         walked = try resolve(walked, in: root)
         found = try Files.locate(walked, in: root, .beneath)
-      } catch .notFound {
+      } catch .notFound where creates {
         // Another pod with this volume may be faster.
         try unless(.exists) { () throws(Errno) in
           try Files.makeFolder(part, in: found, mode: model.mode)

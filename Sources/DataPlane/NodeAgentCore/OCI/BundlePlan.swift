@@ -75,7 +75,9 @@ public struct BundlePlan: Sendable {
       capabilities: security.capabilities.intersection(host.capabilities),
       forbidsNewPrivileges: security.forbidsNewPrivileges,
       oomScore: host.oomScore(
-        quality, requestedBytes: container.resources.requests.memoryBytes ?? 0),
+        quality,
+        requestedBytes: (container.resources.requests.memoryBytes ?? 0)
+          &+ container.sharedMemoryBytes),
       appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
       hasOwnUsers: sandbox.users != nil)
   }

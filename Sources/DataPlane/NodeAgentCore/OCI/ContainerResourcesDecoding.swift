@@ -48,6 +48,23 @@ extension PodResources {
   }
 }
 
+/// What each container gets from the pod's `spec.resources`.
+struct PodResourceShare {
+  let limits: ResourceLimits
+  /// An equal part of the memory that the pod requests and its containers do not.
+  let memoryBytes: Int64
+
+  init(_ spec: PodReader) throws(PodError) {
+    let (own, containers) = (try ContainerResources(spec), try StartingOrder(spec))
+    let taken = containers.peak { $0.requests.memoryBytes ?? 0 } ?? 0
+    let requested = own.requests.memoryBytes ?? 0
+    limits = own.limits
+    memoryBytes =
+      requested > taken && taken >= 0
+      ? (requested - taken) / Int64(max(1, containers.all.count)) : 0
+  }
+}
+
 /// A pod's containers in the order of their starts.
 private struct StartingOrder {
   /// `stays`: it goes on while later ones start.

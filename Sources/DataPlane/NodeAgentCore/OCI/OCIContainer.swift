@@ -18,6 +18,8 @@ public struct OCIContainer: Hashable, Sendable {
   public var hugePages: [Int64: Int64] = [:]
   /// The only part that may change while an attempt runs.
   public var resources = ContainerResources()
+  /// Its part of the pod's own memory request, which counts for its OOM score.
+  public var sharedMemoryBytes: Int64 = 0
   public var console = ContainerConsole()
   /// The signal that asks it to end, by name or number; empty for SIGTERM.
   public var stopSignal = ""

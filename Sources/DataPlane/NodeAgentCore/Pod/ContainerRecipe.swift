@@ -9,7 +9,9 @@ struct ContainerRecipe: Sendable {
   let name: String
   let imageName: String
   let pullPolicy: ImageRequest.Policy
-  let resources: ContainerResources
+  /// Limits that the container does not set are those of the pod's `spec.resources`.
+  private(set) var resources: ContainerResources
+  private let sharedMemoryBytes: Int64
   /// The limits of the extended resources.
   private(set) var deviceCounts: [String: Int] = [:]
   private let reader: PodReader
@@ -20,13 +22,17 @@ struct ContainerRecipe: Sendable {
   /// The search path of an image that names none, as Docker and containerd have it.
   private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  init(_ reader: PodReader) throws(PodError) {
+  init(_ reader: PodReader, share: PodResourceShare) throws(PodError) {
     self.reader = reader
     name = try reader["name"].requiredText()
     imageName = try reader["image"].text() ?? ""
     pullPolicy =
       try reader["imagePullPolicy"].text().flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
     resources = try ContainerResources(reader)
+    // Language runtimes size their heaps and thread pools by the container's own cgroup.
+    resources.limits.cpuMillicores = resources.limits.cpuMillicores ?? share.limits.cpuMillicores
+    resources.limits.memoryBytes = resources.limits.memoryBytes ?? share.limits.memoryBytes
+    sharedMemoryBytes = share.memoryBytes
     for (resource, amount) in container.resources.limits.entries
     where resource.contains(byte: "/") && amount > .zero {
       deviceCounts[resource] = Int(amount.value)
@@ -110,7 +116,7 @@ struct ContainerRecipe: Sendable {
     var oci = OCIContainer(imageName: imageName, image: image)
     oci.security = try ContainerSecurity(reader, pod: pod)
     if let refusal = oci.security.refusal(imageUser: image.user) { throw .absent(refusal) }
-    oci.resources = resources
+    (oci.resources, oci.sharedMemoryBytes) = (resources, sharedMemoryBytes)
     oci.console.hasInput = container.stdin
     oci.console.closesInputOnce = container.stdinOnce
     oci.console.isTerminal = container.tty

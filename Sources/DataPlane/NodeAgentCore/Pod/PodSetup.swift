@@ -27,9 +27,12 @@ final class PodSetup: Sendable {
     volumes = try PodVolumes(desired, name: name)
     storage = try StorageLimits(spec)
     resources = try PodResources(spec)
+    let share = try PodResourceShare(spec)
     var recipes: [ContainerRecipe] = []
     for list in Self.containerLists {
-      for container in try spec[list].list() { recipes.append(try ContainerRecipe(container)) }
+      for container in try spec[list].list() {
+        recipes.append(try ContainerRecipe(container, share: share))
+      }
     }
     self.recipes = recipes
     var seen: Set<ObjectKey> = []

@@ -31,6 +31,8 @@ struct ImagePrerequisite: Sendable {
 
   var isBeingPulled: Bool { asked != nil && progressToldAt != nil }
 
+  private var isVolume: Bool { container.hasPrefix(bytes: PodPrerequisites.volumePrefix) }
+
   mutating func advance(_ request: ImageRequest, _ turn: inout PrerequisiteStep) {
     guard image == nil, asked == nil else { return }
     if backsOffAt != nil, turn.hasReached(backsOffAt) {
@@ -80,7 +82,8 @@ struct ImagePrerequisite: Sendable {
       obstacle = WaitingReason(reason: "InvalidImageName", message: cause)
       retries.failed(cause, now: turn.now, backoff: turn.backoff)
     case .failed(let cause):
-      obstacle = WaitingReason(reason: "ErrImagePull", message: cause)
+      let named = isVolume ? "volume image \"\(name)\": \(cause)" : cause
+      obstacle = WaitingReason(reason: "ErrImagePull", message: named)
       retries.failed(cause, now: turn.now, backoff: turn.backoff)
       backsOffAt = turn.now + Self.errorShown
       turn.remarks.append(

@@ -1,4 +1,5 @@
 import Base
+import Objects
 
 /// The state of one NFS or CSI volume of a pod. It is in memory only: mounting is idempotent, so a
 /// restarted agent mounts every volume again.
@@ -7,7 +8,8 @@ struct MountPrerequisite: Sendable {
   private(set) var isMounting = false
   private(set) var stats: VolumeStats?
   private var retries = Retries()
-  private var isWaitingForAttachment = false
+  /// When to warn that the volume is still not attached; nil while it is attached.
+  private var attachmentWarningAt: Instant?
   private var mountedVolumes: [String] = []
   private var republishAt: Instant?
   /// A measurement can block for as long as the server is down, so nothing waits for it.
@@ -20,14 +22,25 @@ struct MountPrerequisite: Sendable {
   /// Returns the reason why the volume is not mounted, if one is known.
   func problem(of request: MountRequest) -> String? {
     if isMounted { return nil }
-    guard isWaitingForAttachment else { return retries.cause }
-    return "volume \"\(request.directoryName)\" is not attached to the node yet"
+    guard attachmentWarningAt != nil else { return retries.cause }
+    return "volume \"\(request.directoryName)\" is not attached to the node yet; check that the "
+      + "CSI driver \(request.csi?.id.driver ?? "") and its external-attacher are running"
   }
 
-  /// `request` is nil while the volume is not attached.
-  mutating func advance(_ request: MountRequest?, _ turn: inout PrerequisiteStep) {
-    isWaitingForAttachment = request == nil
-    guard let request else { return }
+  /// Waits for the volume to be attached, and warns at intervals.
+  mutating func awaitAttachment(of request: MountRequest, _ turn: inout PrerequisiteStep) {
+    if turn.hasReached(attachmentWarningAt) {
+      if attachmentWarningAt != nil, let problem = problem(of: request) {
+        turn.remarks.append(.warning("FailedMount", problem))
+      }
+      attachmentWarningAt = turn.now + Self.interval
+      _ = turn.hasReached(attachmentWarningAt)
+    }
+  }
+
+  /// Mounts and measures a volume that is attached, or needs no attachment.
+  mutating func advance(_ request: MountRequest, _ turn: inout PrerequisiteStep) {
+    attachmentWarningAt = nil
     let isDue =
       !isMounted || mountedVolumes != request.volumes
       || request.csi?.republishes == true && turn.hasReached(republishAt)

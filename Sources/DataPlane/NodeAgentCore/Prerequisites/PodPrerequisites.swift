@@ -33,7 +33,11 @@ struct PodPrerequisites: Sendable {
   ) {
     for request in requests where !host.isRemoving {
       var state = mounts[request.target]?.state ?? MountPrerequisite()
-      state.advance(request.completed(by: orders), &turn)
+      if let attached = request.completed(by: orders) {
+        state.advance(attached, &turn)
+      } else {
+        state.awaitAttachment(of: request, &turn)
+      }
       mounts[request.target] = (request, state)
     }
   }
@@ -89,7 +93,7 @@ struct PodPrerequisites: Sendable {
   }
 
   /// The start of the keys of `images` that are volumes. No container can have such a name.
-  private static let volumePrefix = "/"
+  static let volumePrefix = "/"
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
   private mutating func fetchVolumeImages(

@@ -18,6 +18,7 @@ extension OCIContainer {
       "runtime": .string(runtime),
       "blockDevices": blockDevices.isEmpty ? .none : .array(blockDevices.map(\.json)),
       "edits": edits == ContainerEdits() ? .none : edits.json,
+      "sharedMemoryBytes": sharedMemoryBytes == 0 ? .none : .whole(sharedMemoryBytes),
       "hugePages": pages.isEmpty ? .none : .array(pages),
     ])
   }
@@ -39,6 +40,7 @@ extension OCIContainer {
     target = try reader["target"].string()
     if let field = reader.optional("runtime") { runtime = try field.string() }
     for device in try reader["blockDevices"].list() { blockDevices.append(try VolumeMount(device)) }
+    sharedMemoryBytes = try reader.optional("sharedMemoryBytes")?.integer() ?? 0
     edits = try ContainerEdits(reader["edits"])
     for entry in try reader["hugePages"].list() {
       hugePages[try entry["pageBytes"].integer()] = try entry["limitBytes"].integer()
@@ -75,15 +77,17 @@ extension LocalImage {
 
 extension VolumeMount {
   fileprivate var json: JSONValue {
-    [
+    .present([
       "volume": .string(volume), "subPath": .string(subPath), "target": .string(target),
       "access": .string(access.rawValue), "propagation": .string(propagation.rawValue),
-    ]
+      "createsSubPath": createsSubPath ? .none : .bool(false),
+    ])
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
     self.init(volume: try reader["volume"].string(), target: try reader["target"].string())
     subPath = try reader["subPath"].string()
+    createsSubPath = try reader.optional("createsSubPath")?.bool() ?? true
     access = try reader["access"].word()
     propagation = try reader["propagation"].word()
   }

@@ -231,9 +231,9 @@ struct PodVolumes: Equatable, Sendable {
       reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
       try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
-      if try volume(for: reader, isBlock: false).isReadOnly, mount.access == .writable {
-        mount.access = .readOnly
-      }
+      let volume = try volume(for: reader, isBlock: false)
+      if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
+      if case .image = volume.source { mount.createsSubPath = false }
       return mount
     }
   }

@@ -3,6 +3,8 @@ public struct VolumeMount: Hashable, Sendable {
   public var volume: String
   /// The path within the volume, its variables expanded; empty for the whole volume.
   public var subPath = ""
+  /// Whether a missing `subPath` is created. In an image it is an error.
+  public var createsSubPath = true
   /// The absolute path in the container.
   public var target: String
   public var access = BindMount.Access.writable

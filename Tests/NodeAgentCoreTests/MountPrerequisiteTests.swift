@@ -1,0 +1,24 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `A volume that is not attached` {
+  @Test func `is reported every minute, with the name of its driver`() throws {
+    let spec: JSONValue = ["csi": ["driver": "disks.example", "volumeHandle": "h"]]
+    let request = try MountRequest(
+      PodReader(spec, path: "spec"), volume: "v", persistent: "pv", of: ["spec": [:]],
+      name: PodName(namespace: "ns", name: "p", uid: "u"))
+    var state = MountPrerequisite()
+    let start = Instant(nanoseconds: 1)
+    for (seconds, warnings, wake) in [(0, 0, 60), (59, 0, 60), (60, 1, 120), (61, 0, 120)] {
+      let moment = Moment(instant: start + .seconds(seconds), wall: WallTime(milliseconds: 0))
+      var step = PrerequisiteStep(at: moment, backoff: RestartBackoff())
+      state.awaitAttachment(of: request, &step)
+      #expect(step.remarks.count { $0.message.contains(bytes: "disks.example") } == warnings)
+      #expect(step.wake == start + .seconds(wake))
+      #expect(step.commands.isEmpty)
+    }
+  }
+}
