@@ -128,6 +128,41 @@ class InPlace(unittest.TestCase):
         self.keelson("status")
 
     @lab.slow(15)
+    def test_no_workload_is_rolled_because_of_how_its_quantities_were_stored(self):
+        variable = {"name": "CPU", "valueFrom": {"resourceFieldRef": {"resource": "requests.cpu", "divisor": "1000m"}}}
+        container = {"name": "c", "image": "none", "command": ["sleep", "3600"], "env": [variable],
+                     "resources": {"requests": {"cpu": 0.01, "memory": "0.5Mi"}}}
+        claim = {"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "0.5Gi"}}}}
+        spec = {"containers": [container], "volumes": [{"name": "a", "emptyDir": {"sizeLimit": "1024Mi"}},
+                                                       {"name": "b", "ephemeral": {"volumeClaimTemplate": claim}}]}
+        kinds = ["Deployment", *([] if FIRST_RELEASE else ["StatefulSet", "DaemonSet"])]
+        manifests = json.dumps({"apiVersion": "v1", "kind": "List", "items": [
+            {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": kind.lower()}, "spec": {
+                "selector": {"matchLabels": {"a": kind}}, "template": {"metadata": {"labels": {"a": kind}}, "spec": spec}}}
+            for kind in kinds]})
+
+        def children():
+            items = json.loads(self.kubectl("get", "replicasets,controllerrevisions,pods", "-ojson"))["items"]
+            return sorted((each["kind"], each["metadata"]["name"], each["metadata"]["uid"]) for each in items)
+
+        def has_settled():
+            items = json.loads(self.kubectl("get", ",".join(kinds), "-ojson"))["items"]
+            return all(each["status"].get("observedGeneration") == each["metadata"]["generation"] for each in items)
+
+        lab.run(*self.command, "apply", "-f-", input=manifests)
+        lab.until(lambda: len(children()) == 2 * len(kinds), children)
+        before = children()
+        self.install(lab.KEELSON)
+        self.keelson("upgrade", "apply")
+        for number, command in enumerate((["apply"], ["apply", "--server-side", "--force-conflicts"], ["replace"])):
+            lab.run(*self.command, *command, "-f-", input=manifests)
+            # A new generation shows when the reconcilers have seen the objects.
+            for kind in kinds:
+                self.kubectl("patch", kind, kind.lower(), "-p", json.dumps({"spec": {"minReadySeconds": number + 1}}))
+            lab.until(has_settled, "the reconcilers")
+            self.assertEqual(children(), before, command)
+
+    @lab.slow(15)
     def test_members_go_back_only_to_a_program_that_knows_their_users(self):
         self.install(lab.KEELSON)
         self.keelson("upgrade", "apply")

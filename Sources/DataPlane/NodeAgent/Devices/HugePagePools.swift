@@ -19,7 +19,7 @@ enum HugePagePools {
     }
   }
 
-  /// Creates a container's cgroup with its limits. A size that it has not requested has the limit 0.
+  /// Creates a container's cgroup with its limits. Sizes that it did not request get 0.
   static func limit(group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy)
     throws(HostFailure)
   {

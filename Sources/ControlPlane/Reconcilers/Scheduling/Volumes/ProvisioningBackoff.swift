@@ -2,7 +2,7 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Delays the choice of a node for claims whose provisioner keeps rejecting the chosen nodes. Without
+/// Delays the choice of a node for claims whose provisioner keeps rejecting nodes. Without
 /// it, the scheduler and the provisioner would call the storage system in a tight loop.
 struct ProvisioningBackoff {
   /// `due` is nil until a plan has seen the last rejection.
