@@ -26,8 +26,12 @@ class Case(machines.Case):
 
     def await_starts(self, client, pod, count):
         """Waits until the host `client` reaches the pod, and the pod's volume records that many starts."""
-        line = f"curl -sm1 $(keelson get pod {pod} -o json | grep -o '\"podIP\": \"[0-9.]*' | cut -d'\"' -f4) || true"
-        lab.until(lambda: client.run(line) == "start\n" * count, client.logs)
+        def page():
+            address = json.loads(client.run(f"keelson get pod {pod} -o json || echo {{}}")).get("status", {}).get("podIP", "")
+            # The machine itself may have no curl.
+            return lab.run("nsenter", f"--target={client.pid}", "--net", "curl", "-sm1", address, check=False).stdout
+
+        lab.until(lambda: page() == "start\n" * count, client.logs)
 
     def reboot(self, host, address):
         host.power_off()

@@ -71,7 +71,7 @@ class Case(machines.Case):
             lab.until(lambda script=script: self.client_can(script), script)
         for host in hosts:
             lab.until(lambda host=host: is_open(host, 30080), f"the node port of {host.name}")
-            self.assertEqual(host.run(f"curl -sm5 {self.web}"), "hello\n")
+            self.assertEqual(lab.run("nsenter", f"--target={host.pid}", "--net", "curl", "-sm5", self.web).stdout, "hello\n")
 
     def check_closed(self, *hosts):
         for host in hosts:
