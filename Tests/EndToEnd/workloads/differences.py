@@ -29,4 +29,7 @@ DIFFERENCES = [
         '"stabilizationWindowSeconds":0,"selectPolicy":"Max"},"scaleDown":{"selectPolicy":"Max",'
         '"policies":[{"type":"Percent","value":100,"periodSeconds":15}]}}'.replace('"', r'\\"'),
         "This annotation of autoscaling/v1 has the field names of v2, not those of a Go structure."),
+    Difference(
+        "autoscaler-corners", r'(,\\"lastTransitionTime\\":\\"<time>\\")(,[^}]*)', r"\2\1",
+        "The JSON in the annotation of the conditions has the same members in another order."),
 ]
