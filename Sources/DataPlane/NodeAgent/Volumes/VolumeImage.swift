@@ -8,7 +8,7 @@ struct VolumeImage {
   let mountPoint: String
 
   /// To check and copy a large volume takes long.
-  private static let patience = Duration.seconds(3600)
+  private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
 
@@ -156,12 +156,12 @@ struct VolumeImage {
 
   @discardableResult
   private static func run(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
-    try VolumeProgram(name).run(arguments, timeout: patience)
+    try VolumeProgram(name).run(arguments, timeout: programTimeout)
   }
 
   private static func attempt(
     _ name: String, _ arguments: [String]
   ) throws(HostFailure) -> ProgramRun {
-    try VolumeProgram(name).attempt(arguments, timeout: patience)
+    try VolumeProgram(name).attempt(arguments, timeout: programTimeout)
   }
 }

@@ -48,7 +48,7 @@ extension PodResources {
   }
 }
 
-/// What each container gets from the pod's `spec.resources`.
+/// The limits and the memory request that each container inherits from `spec.resources`.
 struct PodResourceShare {
   let limits: ResourceLimits
   /// An equal part of the memory that the pod requests and its containers do not.

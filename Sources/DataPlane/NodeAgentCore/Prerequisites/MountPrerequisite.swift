@@ -8,7 +8,7 @@ struct MountPrerequisite: Sendable {
   private(set) var isMounting = false
   private(set) var stats: VolumeStats?
   private var retries = Retries()
-  /// When to warn that the volume is still not attached; nil while it is attached.
+  /// The time of the next warning that the volume is not attached; nil while it is attached.
   private var attachmentWarningAt: Instant?
   private var mountedVolumes: [String] = []
   private var republishAt: Instant?

@@ -111,7 +111,7 @@ struct PodPrerequisites: Sendable {
     return layers.count == wanted.count ? layers : nil
   }
 
-  /// Why the image of a volume is not present.
+  /// The reason why the image of a volume is not present.
   var volumeImageObstacle: WaitingReason? {
     images.filter { $0.key.hasPrefix(bytes: Self.volumePrefix) }.sorted { $0.key < $1.key }
       .compactMap(\.value.obstacle).first

@@ -69,7 +69,7 @@ public struct HostPath: Hashable, Sendable {
   /// Whether it is a PersistentVolume in the mode `Block`.
   var isBlockVolume = false
 
-  /// How to mount a `local` PersistentVolume, whose path is a directory or a block device.
+  /// The mount settings of a `local` PersistentVolume, whose path is a directory or a block device.
   public struct FileSystem: Hashable, Sendable {
     /// Empty for the default.
     public let type: String

@@ -1,6 +1,6 @@
 public import JSON
 
-/// What a node must do with one volume. It is the value of `/nodes/<node>/desired/volumes/<name>`.
+/// The desired state of one volume on a node, stored at `/nodes/<node>/desired/volumes/<name>`.
 /// A local volume without an order is left as it is, and a CSI volume without one is released.
 public enum VolumeOrder: Hashable, Sendable {
   /// Make the volume. No PersistentVolume stands for it yet, so it holds nobody's data.

@@ -150,7 +150,7 @@ struct MergeShapes: Sendable {
     guard case .object(let type) = element, let field = schema.type(type)?.field(name) else {
       return MergeShape.Key(name: name, defaultValue: nil)
     }
-    // For a required field, the default "" only says that Go's type is no pointer.
+    // The schema gives required strings the default "", which is only Go's zero value.
     let hasNone = field.isRequired && field.defaultValue == ""
     return MergeShape.Key(name: name, defaultValue: hasNone ? nil : field.defaultValue)
   }

@@ -2,7 +2,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Where a StorageClass has space for a new volume.
+/// The capacity check for new volumes of a StorageClass.
 enum StorageCapacity {
   /// The provisioner does not publish its capacity.
   case unknown

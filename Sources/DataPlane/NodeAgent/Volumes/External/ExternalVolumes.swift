@@ -18,7 +18,7 @@ final class ExternalVolumes: Sendable {
   /// By the name of the order. CSI allows one call at a time for a volume, so each has a lock.
   private let states = Guarded([String: Guarded<State>]())
 
-  /// What this process has done with a CSI volume.
+  /// The in-memory state of a CSI volume.
   private struct State {
     var isStaged = false
     /// By mount point.

@@ -2,8 +2,8 @@ public import Base
 import JSON
 public import Objects
 
-/// What the node must know to undo a mount. It is stored before the mount is attempted, so that a
-/// crash at any step leaves no mount that the node has forgotten.
+/// The information needed to unmount a volume. It is stored before the mount starts, so that a
+/// crash at any step leaves no untracked mount.
 public struct MountRecord: Equatable, Sendable {
   /// The mount point, in the kubelet's directory.
   public let path: String
