@@ -113,6 +113,7 @@ extension Kind {
   public static let csiStorageCapacity = kept("csistoragecapacities")
   public static let customResourceDefinition = kept("customresourcedefinitions")
   public static let daemonSet = kept("daemonsets")
+  public static let deviceClass = kept("deviceclasses")
   public static let endpoints = kept("endpoints")
   public static let endpointSlice = kept("endpointslices")
   public static let horizontalPodAutoscaler = kept("horizontalpodautoscalers")
@@ -126,6 +127,9 @@ extension Kind {
   public static let podTemplate = kept("podtemplates")
   public static let priorityClass = kept("priorityclasses")
   public static let replicationController = kept("replicationcontrollers")
+  public static let resourceClaim = kept("resourceclaims")
+  public static let resourceClaimTemplate = kept("resourceclaimtemplates")
+  public static let resourceSlice = kept("resourceslices")
   public static let resourceQuota = kept("resourcequotas")
   public static let role = kept("roles")
   public static let roleBinding = kept("rolebindings")
@@ -136,6 +140,7 @@ extension Kind {
   public static let statefulSet = kept("statefulsets")
   public static let storageClass = kept("storageclasses")
   public static let volumeAttachment = kept("volumeattachments")
+  public static let volumeAttributesClass = kept("volumeattributesclasses")
 
   /// The kinds that Keelson keeps, in the order of their keys.
   public static let all: [Kind] = ResourceTable.kubernetes.resources.filter(\.isKept).map(\.kind)

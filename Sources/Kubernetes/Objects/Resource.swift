@@ -82,7 +82,7 @@ public struct ResourceTable: Sendable {
   public let resources: [Resource]
   private let byPlural: [String: [Resource]]
 
-  /// Kubernetes 1.33's, of which Keelson keeps some.
+  /// The built-in resources.
   public static let kubernetes = ResourceTable(reading: KubernetesText.resources)
 
   /// The resources of `metrics.k8s.io`, which are measured on request and never stored.

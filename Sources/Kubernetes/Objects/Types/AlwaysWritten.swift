@@ -7,7 +7,7 @@ public import JSON
 /// Made once from the schema, so that an object is walked along the types that have such fields and
 /// no others.
 public struct AlwaysWritten: Sendable {
-  /// Kubernetes 1.33's.
+  /// The table for the built-in kinds.
   public static let kubernetes = AlwaysWritten(.kubernetes)
 
   private struct Fields: Sendable {
@@ -122,7 +122,7 @@ public struct AlwaysWritten: Sendable {
 
   /// What Go writes for a field that was never set; nil for one that it then leaves out.
   private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
-    if case .envelope = field.wire { return nil }
+    if field.wire == .envelope || field.omitsZero { return nil }
     var type: TypeSchema?
     if case .object(let name) = field.type { type = schema.type(name) }
     guard !field.omitsEmpty || type != nil && !field.isPointer else { return nil }

@@ -6,7 +6,7 @@ public struct Descriptions: Sendable {
   private let sentences: [String: String]
   private let schema: Schema
 
-  /// Kubernetes 1.33's types in Keelson's words, read from their text at the first use.
+  /// The descriptions of the built-in types, parsed at the first use.
   public static let kubernetes = Descriptions(kubernetesDescriptionsText, of: .kubernetes)
 
   /// `schema/descriptions.txt` says what the lines mean; generate.py has checked them.

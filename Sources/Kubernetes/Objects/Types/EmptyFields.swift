@@ -6,7 +6,7 @@ public import JSON
 /// A pointer in Go tells empty from absent, as in `emptyDir: {}`, and keeps both; so do the entries
 /// of maps. Made once from the schema, which knows which field is which.
 public struct EmptyFields: Sendable {
-  /// Kubernetes 1.33's.
+  /// The table for the built-in kinds.
   static let kubernetes = EmptyFields(.kubernetes)
 
   private struct Field: Sendable {
@@ -117,7 +117,7 @@ extension EmptyFields.Omitted {
       return
     }
     switch field.type {
-    case .object: self = field.isPointer ? .null : .nothing
+    case .object: self = field.isPointer || field.omitsZero ? .null : .nothing
     case _ where field.isPointer: self = .null
     case .string, .bytes: self = .text
     case .int32, .int64, .double: self = .number

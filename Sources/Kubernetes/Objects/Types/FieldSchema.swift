@@ -13,6 +13,8 @@ public final class FieldSchema: Sendable {
   public let isPointer: Bool
   /// JSON leaves it out when it is zero or empty.
   public let omitsEmpty: Bool
+  /// Whether JSON leaves out a struct that is zero (Go's `omitzero`).
+  public let omitsZero: Bool
   /// How server-side apply merges a list; nil for anything else.
   public let list: ListKind?
   /// Overrides whether server-side apply takes the object as a whole.
@@ -27,13 +29,14 @@ public final class FieldSchema: Sendable {
 
   init(
     name: String, type: ValueType, wire: Wire, wireType: String?, isRequired: Bool, isPointer: Bool,
-    omitsEmpty: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy, mergeKey: String?,
+    omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy,
+    mergeKey: String?,
     defaultValue: JSONValue?, allowed: [String]
   ) {
     (self.name, self.type, self.wire, self.wireType) = (name, type, wire, wireType)
     (self.isRequired, self.isPointer, self.omitsEmpty) = (isRequired, isPointer, omitsEmpty)
     (self.list, self.isAtomic, self.patch, self.mergeKey) = (list, isAtomic, patch, mergeKey)
-    (self.defaultValue, self.allowed) = (defaultValue, allowed)
+    (self.omitsZero, self.defaultValue, self.allowed) = (omitsZero, defaultValue, allowed)
   }
 
   /// Where protobuf keeps the field.

@@ -61,6 +61,7 @@ meta.v1.OwnerReference A reference to an owner, which is in the same namespace o
  name Name of the owner.
  uid ID of the owner.
 meta.v1.ListMeta Metadata of a list.
+ shardInfo The part of the collection that a sharded list contains.
  continue Token for requesting the next page of the list; send it back unchanged.
  remainingItemCount Number of objects after this page, if known.
  resourceVersion Resource version at which the list was read.
@@ -103,6 +104,8 @@ core.v1.PodTemplateSpec A template for creating pods.
  metadata Labels and annotations of the pods.
  spec Spec of the created pods.
 core.v1.PodSpec The desired state of a pod.
+ hostnameOverride Exact hostname of the pod. It does not affect DNS.
+ schedulingGroup Not supported.
  activeDeadlineSeconds Seconds after the pod starts until it is terminated and marked as failed.
  affinity Scheduling rules that place the pod relative to nodes and other pods.
  automountServiceAccountToken Whether the service account's token is mounted in the containers.
@@ -144,6 +147,10 @@ core.v1.PodSpec The desired state of a pod.
  topologySpreadConstraints How the pods are spread over zones, hosts or other domains.
  volumes Volumes that the containers can mount.
 core.v1.PodStatus The most recently observed state of a pod.
+ allocatedResources Resources that the node has allocated to the whole pod.
+ extendedResourceClaimStatus The ResourceClaim that provides extended resources.
+ nodeAllocatableResourceClaimStatuses CPU and memory that ResourceClaims provide.
+ resources Requests and limits that apply to the whole pod.
  conditions Whether the pod is scheduled, initialized, ready and so on.
  containerStatuses State of each container.
  ephemeralContainerStatuses State of each ephemeral container.
@@ -163,6 +170,7 @@ core.v1.PodCondition A condition of a pod.
  status True, False or Unknown.
  type Type of the condition, such as Ready.
 core.v1.Container A container that runs in a pod.
+ restartPolicyRules Rules that restart the container after certain exit codes. The first match overrides restartPolicy.
  args Arguments for the command; defaults to the image's CMD.
  command Command to run; defaults to the image's ENTRYPOINT.
  env Environment variables.
@@ -188,6 +196,7 @@ core.v1.Container A container that runs in a pod.
  volumeMounts Volumes that are mounted in the container.
  workingDir Working directory of the command.
 core.v1.EphemeralContainer A container that is added to a running pod for debugging, and never restarted.
+ restartPolicyRules Not allowed for ephemeral containers.
  args Arguments for the command; defaults to the image's CMD.
  command Command to run; defaults to the image's ENTRYPOINT.
  env Environment variables.
@@ -227,6 +236,7 @@ core.v1.EnvVar One environment variable.
  value Value of the variable; $(NAME) expands to a variable defined earlier.
  valueFrom Source of the value, as an alternative to `value`.
 core.v1.EnvVarSource Source of a variable's value; set exactly one field.
+ fileKeyRef A variable in a file of an emptyDir volume.
  configMapKeyRef A key of a ConfigMap.
  fieldRef A field of the pod.
  resourceFieldRef A request or limit of a container.
@@ -356,6 +366,7 @@ core.v1.VolumeMount A volume that is mounted in a container.
  subPath Directory of the volume that is mounted instead of its root.
  subPathExpr Same as subPath, but expands environment variables.
 core.v1.VolumeMountStatus How a volume is mounted.
+ volumeStatus Status that is specific to the type of the volume.
  mountPath Directory in the container.
  name Name of a volume in the pod.
  recursiveReadOnly Whether mounts below it are read-only too.
@@ -480,6 +491,7 @@ core.v1.ResourceStatus Health of the devices of one resource.
  name The resource.
  resources Health of each device.
 core.v1.ResourceHealth Health of one device.
+ message Details about the health of the device.
  health Healthy, Unhealthy or Unknown.
  resourceID ID of the device.
 core.v1.Volume A directory or device that containers can mount; set exactly one source.
@@ -611,6 +623,7 @@ core.v1.PortworxVolumeSource A volume provided by Portworx.
 core.v1.ProjectedVolumeSource Files from several sources in one directory.
  sources The sources.
 core.v1.VolumeProjection One source of files; set exactly one field.
+ podCertificate Not supported.
  clusterTrustBundle Certificates to trust.
  configMap Files from a ConfigMap.
  downwardAPI Files that contain information about the pod.
@@ -828,6 +841,7 @@ core.v1.NodeSpec The desired state of a node.
  taints Taints that keep pods off the node unless they tolerate them.
  unschedulable Whether scheduling of new pods on the node is disabled.
 core.v1.NodeStatus The most recently observed state of a node.
+ declaredFeatures Optional features that the node supports.
  addresses IP addresses and host names of the node.
  allocatable Resources that are available for pods.
  capacity Total resources of the node.
@@ -898,4 +912,46 @@ coordination.v1.LeaseSpec The holder and duration of a lease.
  preferredHolder Preferred next holder.
  renewTime Time when the holder last renewed the lease.
  strategy How the next holder is chosen.
+meta.v1.ShardInfo The part of a collection that a sharded list contains.
+ selector Selector of the part.
+core.v1.ContainerRestartRule An action that is taken when a container exits.
+ action Restart, or RestartAllContainers.
+ exitCodes Exit codes to which the rule applies.
+core.v1.ContainerRestartRuleOnExitCodes A condition on the exit code of a container.
+ operator In or NotIn.
+ values The exit codes.
+core.v1.FileKeySelector A variable in a file that has NAME='value' lines.
+ key Name of the variable in the file.
+ optional Whether the container starts if the file or the variable is missing.
+ path Path of the file in the volume.
+ volumeName Name of the emptyDir volume.
+core.v1.PodSchedulingGroup A group of pods that are scheduled together. Not supported.
+ podGroupName Name of the group.
+core.v1.PodCertificateProjection A certificate that is issued to the pod. Not supported.
+ certificateChainPath Path of the certificate chain.
+ credentialBundlePath Path of a file with the key and the chain.
+ keyPath Path of the private key.
+ keyType Algorithm of the key.
+ maxExpirationSeconds Maximum lifetime of the certificate.
+ signerName Signer that issues the certificate.
+ userAnnotations Additional information for the signer.
+core.v1.VolumeStatus Status that is specific to the type of a volume.
+ image Status of an image volume.
+core.v1.ImageVolumeStatus Status of an image volume.
+ imageRef The image by its digest.
+core.v1.PodExtendedResourceClaimStatus The ResourceClaim that provides a pod's extended resources.
+ requestMappings The request for each container and resource.
+ resourceClaimName Name of the ResourceClaim.
+core.v1.ContainerExtendedResourceRequest The request that provides an extended resource to a container.
+ containerName Name of the container.
+ requestName Name of the request in the ResourceClaim.
+ resourceName Name of the extended resource.
+core.v1.NodeAllocatableResourceClaimStatus CPU and memory that a ResourceClaim provides.
+ containers Containers that use the claim.
+ resourceClaimName Name of the ResourceClaim.
+ resources Amounts that the claim provides.
+resource.v1.DeviceClass A category of devices that ResourceClaims can request.
+resource.v1.ResourceClaim A request for devices, and the devices that were allocated for it.
+resource.v1.ResourceClaimTemplate A template from which each pod gets its own ResourceClaim.
+resource.v1.ResourceSlice Devices that a driver offers.
 """#

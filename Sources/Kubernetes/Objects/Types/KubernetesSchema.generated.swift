@@ -43,6 +43,8 @@ serviceaccounts v1 ServiceAccount namespaced kept singular=serviceaccount short=
 services v1 Service namespaced kept singular=service short=svc categories=all verbs=create,delete,deletecollection,get,list,patch,update,watch hash=0/CO1lhkEBI=
  proxy v1/ServiceProxyOptions create,delete,get,patch,update
  status v1/Service get,patch,update
+mutatingadmissionpolicies admissionregistration.k8s.io/v1 MutatingAdmissionPolicy cluster kept singular=mutatingadmissionpolicy categories=api-extensions verbs=create,delete,deletecollection,get,list,patch,update,watch hash=LYmCf+UMVdg=
+mutatingadmissionpolicybindings admissionregistration.k8s.io/v1 MutatingAdmissionPolicyBinding cluster kept singular=mutatingadmissionpolicybinding categories=api-extensions verbs=create,delete,deletecollection,get,list,patch,update,watch hash=90V5FRZZ3Zg=
 mutatingwebhookconfigurations admissionregistration.k8s.io/v1 MutatingWebhookConfiguration cluster kept singular=mutatingwebhookconfiguration categories=api-extensions verbs=create,delete,deletecollection,get,list,patch,update,watch hash=Sqi0GUgDaX0=
 validatingadmissionpolicies admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy cluster kept singular=validatingadmissionpolicy categories=api-extensions verbs=create,delete,deletecollection,get,list,patch,update,watch hash=6OxvlMmQ6is=
  status admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy get,patch,update
@@ -91,9 +93,9 @@ prioritylevelconfigurations flowcontrol.apiserver.k8s.io/v1 PriorityLevelConfigu
 ingressclasses networking.k8s.io/v1 IngressClass cluster kept singular=ingressclass verbs=create,delete,deletecollection,get,list,patch,update,watch hash=l/iqIbDgFyQ=
 ingresses networking.k8s.io/v1 Ingress namespaced kept singular=ingress short=ing verbs=create,delete,deletecollection,get,list,patch,update,watch hash=39NQlfNR+bo=
  status networking.k8s.io/v1/Ingress get,patch,update
-ipaddresses networking.k8s.io/v1 IPAddress cluster kept singular=ipaddress short=ip verbs=create,delete,deletecollection,get,list,patch,update,watch hash=O4H8VxQhW5Y=
+ipaddresses networking.k8s.io/v1 IPAddress cluster kept singular=ipaddress short=ip verbs=create,delete,deletecollection,get,list,patch,update,watch hash=3f/plJFChNE=
 networkpolicies networking.k8s.io/v1 NetworkPolicy namespaced kept singular=networkpolicy short=netpol verbs=create,delete,deletecollection,get,list,patch,update,watch hash=YpfwF18m1G8=
-servicecidrs networking.k8s.io/v1 ServiceCIDR cluster kept singular=servicecidr verbs=create,delete,deletecollection,get,list,patch,update,watch hash=8ufAXOnr3Yg=
+servicecidrs networking.k8s.io/v1 ServiceCIDR cluster kept singular=servicecidr verbs=create,delete,deletecollection,get,list,patch,update,watch hash=gNLvruQhW2g=
  status networking.k8s.io/v1/ServiceCIDR get,patch,update
 runtimeclasses node.k8s.io/v1 RuntimeClass cluster kept singular=runtimeclass verbs=create,delete,deletecollection,get,list,patch,update,watch hash=WQTu1GL3T2Q=
 poddisruptionbudgets policy/v1 PodDisruptionBudget namespaced kept singular=poddisruptionbudget short=pdb verbs=create,delete,deletecollection,get,list,patch,update,watch hash=EVWiDmWqyJw=
@@ -102,6 +104,11 @@ clusterrolebindings rbac.authorization.k8s.io/v1 ClusterRoleBinding cluster kept
 clusterroles rbac.authorization.k8s.io/v1 ClusterRole cluster kept singular=clusterrole verbs=create,delete,deletecollection,get,list,patch,update,watch hash=bYE5ZWDrJ44=
 rolebindings rbac.authorization.k8s.io/v1 RoleBinding namespaced kept singular=rolebinding verbs=create,delete,deletecollection,get,list,patch,update,watch hash=eGsCzGH6b1g=
 roles rbac.authorization.k8s.io/v1 Role namespaced kept singular=role verbs=create,delete,deletecollection,get,list,patch,update,watch hash=7FuwZcIIItM=
+deviceclasses resource.k8s.io/v1 DeviceClass cluster kept singular=deviceclass verbs=create,delete,deletecollection,get,list,patch,update,watch hash=Yk2PTc1Ybxk=
+resourceclaims resource.k8s.io/v1 ResourceClaim namespaced kept singular=resourceclaim verbs=create,delete,deletecollection,get,list,patch,update,watch hash=wgAZaHcZxUg=
+ status resource.k8s.io/v1/ResourceClaim get,patch,update
+resourceclaimtemplates resource.k8s.io/v1 ResourceClaimTemplate namespaced kept singular=resourceclaimtemplate verbs=create,delete,deletecollection,get,list,patch,update,watch hash=TuzjC49aUfM=
+resourceslices resource.k8s.io/v1 ResourceSlice cluster kept singular=resourceslice verbs=create,delete,deletecollection,get,list,patch,update,watch hash=KsC072WgaEY=
 priorityclasses scheduling.k8s.io/v1 PriorityClass cluster kept singular=priorityclass short=pc verbs=create,delete,deletecollection,get,list,patch,update,watch hash=1QwjyaZjj3Y=
 csidrivers storage.k8s.io/v1 CSIDriver cluster kept singular=csidriver verbs=create,delete,deletecollection,get,list,patch,update,watch hash=hL6j/rwBV5w=
 csinodes storage.k8s.io/v1 CSINode cluster kept singular=csinode verbs=create,delete,deletecollection,get,list,patch,update,watch hash=Pe62DkZtjuo=
@@ -109,6 +116,7 @@ csistoragecapacities storage.k8s.io/v1 CSIStorageCapacity namespaced kept singul
 storageclasses storage.k8s.io/v1 StorageClass cluster kept singular=storageclass short=sc verbs=create,delete,deletecollection,get,list,patch,update,watch hash=K+m6uJwbjGY=
 volumeattachments storage.k8s.io/v1 VolumeAttachment cluster kept singular=volumeattachment verbs=create,delete,deletecollection,get,list,patch,update,watch hash=tJx/ezt6UDU=
  status storage.k8s.io/v1/VolumeAttachment get,patch,update
+volumeattributesclasses storage.k8s.io/v1 VolumeAttributesClass cluster kept singular=volumeattributesclass short=vac verbs=create,delete,deletecollection,get,list,patch,update,watch hash=tIjydgKBC5w=
 
 admission.v1.AdmissionRequest unpublished
  dryRun boolean 11 pointer omitempty
@@ -137,12 +145,16 @@ admission.v1.AdmissionResponse unpublished
 admission.v1.AdmissionReview kind=admission.k8s.io/v1/AdmissionReview unpublished
  request admission.v1.AdmissionRequest 1 pointer omitempty
  response admission.v1.AdmissionResponse 2 pointer omitempty
+admissionregistration.v1.ApplyConfiguration
+ expression string 1 omitempty
 admissionregistration.v1.AuditAnnotation
  key string 1 required default=""
  valueExpression string 2 required default=""
 admissionregistration.v1.ExpressionWarning
  fieldRef string 2 required default=""
  warning string 3 required default=""
+admissionregistration.v1.JSONPatch
+ expression string 1 omitempty
 admissionregistration.v1.MatchCondition
  expression string 2 required default=""
  name string 1 required default=""
@@ -152,6 +164,38 @@ admissionregistration.v1.MatchResources atomic
  namespaceSelector meta.v1.LabelSelector 1 pointer omitempty
  objectSelector meta.v1.LabelSelector 2 pointer omitempty
  resourceRules []admissionregistration.v1.NamedRuleWithOperations 3 omitempty list=atomic
+admissionregistration.v1.MutatingAdmissionPolicy kind=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec admissionregistration.v1.MutatingAdmissionPolicySpec 2 omitempty default={}
+admissionregistration.v1.MutatingAdmissionPolicyBinding kind=admissionregistration.k8s.io/v1/MutatingAdmissionPolicyBinding
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec admissionregistration.v1.MutatingAdmissionPolicyBindingSpec 2 omitempty default={}
+admissionregistration.v1.MutatingAdmissionPolicyBindingList kind=admissionregistration.k8s.io/v1/MutatingAdmissionPolicyBindingList
+ apiVersion string envelope
+ items []admissionregistration.v1.MutatingAdmissionPolicyBinding 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+admissionregistration.v1.MutatingAdmissionPolicyBindingSpec
+ matchResources admissionregistration.v1.MatchResources 3 pointer omitempty
+ paramRef admissionregistration.v1.ParamRef 2 pointer omitempty
+ policyName string 1 omitempty
+admissionregistration.v1.MutatingAdmissionPolicyList kind=admissionregistration.k8s.io/v1/MutatingAdmissionPolicyList
+ apiVersion string envelope
+ items []admissionregistration.v1.MutatingAdmissionPolicy 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+admissionregistration.v1.MutatingAdmissionPolicySpec
+ failurePolicy string 5 pointer omitempty enum=Fail|Ignore
+ matchConditions []admissionregistration.v1.MatchCondition 6 omitempty list=map keys=name patch=merge mergekey=name
+ matchConstraints admissionregistration.v1.MatchResources 2 pointer omitempty
+ mutations []admissionregistration.v1.Mutation 4 omitempty list=atomic
+ paramKind admissionregistration.v1.ParamKind 1 pointer omitempty
+ reinvocationPolicy string 7 omitempty enum=IfNeeded|Never
+ variables []admissionregistration.v1.Variable 3 omitempty list=atomic
 admissionregistration.v1.MutatingWebhook
  admissionReviewVersions []string 8 required list=atomic
  clientConfig admissionregistration.v1.WebhookClientConfig 2 required default={}
@@ -175,13 +219,17 @@ admissionregistration.v1.MutatingWebhookConfigurationList kind=admissionregistra
  items []admissionregistration.v1.MutatingWebhookConfiguration 2 required
  kind string envelope
  metadata meta.v1.ListMeta 1 omitempty default={}
+admissionregistration.v1.Mutation
+ applyConfiguration admissionregistration.v1.ApplyConfiguration 3 pointer omitempty
+ jsonPatch admissionregistration.v1.JSONPatch 4 pointer omitempty
+ patchType string 2 required default="" enum=ApplyConfiguration|JSONPatch
 admissionregistration.v1.NamedRuleWithOperations atomic embed=2:admissionregistration.v1.RuleWithOperations
  apiGroups []string 2.2.1 omitempty list=atomic
  apiVersions []string 2.2.2 omitempty list=atomic
  operations []string 2.1 omitempty list=atomic enum=*|CONNECT|CREATE|DELETE|UPDATE
  resourceNames []string 1 omitempty list=atomic
  resources []string 2.2.3 omitempty list=atomic
- scope string 2.2.4 pointer omitempty
+ scope string 2.2.4 pointer omitempty enum=*|Cluster|Namespaced
 admissionregistration.v1.ParamKind atomic
  apiVersion string 1 omitempty
  kind string 2 omitempty
@@ -200,7 +248,7 @@ admissionregistration.v1.RuleWithOperations embed=2:admissionregistration.v1.Rul
  apiVersions []string 2.2 omitempty list=atomic
  operations []string 1 omitempty list=atomic enum=*|CONNECT|CREATE|DELETE|UPDATE
  resources []string 2.3 omitempty list=atomic
- scope string 2.4 pointer omitempty
+ scope string 2.4 pointer omitempty enum=*|Cluster|Namespaced
 admissionregistration.v1.ServiceReference
  name string 2 required default=""
  namespace string 1 required default=""
@@ -218,7 +266,7 @@ admissionregistration.v1.ValidatingAdmissionPolicyBinding kind=admissionregistra
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec 2 omitempty default={}
+ spec admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec 2 required omitempty default={}
 admissionregistration.v1.ValidatingAdmissionPolicyBindingList kind=admissionregistration.k8s.io/v1/ValidatingAdmissionPolicyBindingList
  apiVersion string envelope
  items []admissionregistration.v1.ValidatingAdmissionPolicyBinding 2 required
@@ -227,8 +275,8 @@ admissionregistration.v1.ValidatingAdmissionPolicyBindingList kind=admissionregi
 admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec
  matchResources admissionregistration.v1.MatchResources 3 pointer omitempty
  paramRef admissionregistration.v1.ParamRef 2 pointer omitempty
- policyName string 1 omitempty
- validationActions []string 4 omitempty list=set enum=Audit|Deny|Warn
+ policyName string 1 required omitempty
+ validationActions []string 4 required omitempty list=set enum=Audit|Deny|Warn
 admissionregistration.v1.ValidatingAdmissionPolicyList kind=admissionregistration.k8s.io/v1/ValidatingAdmissionPolicyList
  apiVersion string envelope
  items []admissionregistration.v1.ValidatingAdmissionPolicy 2 required
@@ -334,6 +382,7 @@ apiextensions.v1.CustomResourceDefinition kind=apiextensions.k8s.io/v1/CustomRes
 apiextensions.v1.CustomResourceDefinitionCondition
  lastTransitionTime meta.v1.Time 3 omitempty
  message string 5 omitempty
+ observedGeneration int64 6 omitempty
  reason string 4 omitempty
  status string 2 required default=""
  type string 1 required default=""
@@ -359,6 +408,7 @@ apiextensions.v1.CustomResourceDefinitionSpec
 apiextensions.v1.CustomResourceDefinitionStatus
  acceptedNames apiextensions.v1.CustomResourceDefinitionNames 2 default={}
  conditions []apiextensions.v1.CustomResourceDefinitionCondition 1 list=map keys=type
+ observedGeneration int64 4 omitempty
  storedVersions []string 3 list=atomic
 apiextensions.v1.CustomResourceDefinitionVersion
  additionalPrinterColumns []apiextensions.v1.CustomResourceColumnDefinition 6 omitempty list=atomic
@@ -677,15 +727,15 @@ authentication.v1.TokenRequest kind=authentication.k8s.io/v1/TokenRequest
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec authentication.v1.TokenRequestSpec 2 required default={}
+ spec authentication.v1.TokenRequestSpec 2 default={}
  status authentication.v1.TokenRequestStatus 3 omitempty default={}
 authentication.v1.TokenRequestSpec
- audiences []string 1 required list=atomic
+ audiences []string 1 list=atomic
  boundObjectRef authentication.v1.BoundObjectReference 3 pointer
  expirationSeconds int64 4 pointer
 authentication.v1.TokenRequestStatus
- expirationTimestamp meta.v1.Time 2 required
- token string 1 required default=""
+ expirationTimestamp meta.v1.Time 2
+ token string 1 default=""
 authentication.v1.TokenReview kind=authentication.k8s.io/v1/TokenReview
  apiVersion string envelope
  kind string envelope
@@ -694,7 +744,7 @@ authentication.v1.TokenReview kind=authentication.k8s.io/v1/TokenReview
  status authentication.v1.TokenReviewStatus 3 omitempty default={}
 authentication.v1.TokenReviewSpec
  audiences []string 2 omitempty list=atomic
- token string 1 omitempty
+ token string 1 required omitempty
 authentication.v1.TokenReviewStatus
  audiences []string 4 omitempty list=atomic
  authenticated boolean 1 omitempty
@@ -808,7 +858,7 @@ autoscaling.v1.HorizontalPodAutoscaler kind=autoscaling/v1/HorizontalPodAutoscal
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec autoscaling.v1.HorizontalPodAutoscalerSpec 2 omitempty default={}
+ spec autoscaling.v1.HorizontalPodAutoscalerSpec 2 required omitempty default={}
  status autoscaling.v1.HorizontalPodAutoscalerStatus 3 omitempty default={}
 autoscaling.v1.HorizontalPodAutoscalerCondition unpublished
  lastTransitionTime meta.v1.Time 3 omitempty
@@ -881,7 +931,7 @@ autoscaling.v1.Scale kind=autoscaling/v1/Scale
  spec autoscaling.v1.ScaleSpec 2 omitempty default={}
  status autoscaling.v1.ScaleStatus 3 omitempty default={}
 autoscaling.v1.ScaleSpec
- replicas int32 1 omitempty
+ replicas int32 1 omitempty default=0
 autoscaling.v1.ScaleStatus
  replicas int32 1 required default=0
  selector string 2 omitempty
@@ -916,7 +966,7 @@ autoscaling.v2.HorizontalPodAutoscaler kind=autoscaling/v2/HorizontalPodAutoscal
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec autoscaling.v2.HorizontalPodAutoscalerSpec 2 omitempty default={}
+ spec autoscaling.v2.HorizontalPodAutoscalerSpec 2 required omitempty default={}
  status autoscaling.v2.HorizontalPodAutoscalerStatus 3 omitempty default={}
 autoscaling.v2.HorizontalPodAutoscalerBehavior
  scaleDown autoscaling.v2.HPAScalingRules 2 pointer omitempty
@@ -995,7 +1045,7 @@ batch.v1.CronJob kind=batch/v1/CronJob
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec batch.v1.CronJobSpec 2 omitempty default={}
+ spec batch.v1.CronJobSpec 2 required omitempty default={}
  status batch.v1.CronJobStatus 3 omitempty default={}
 batch.v1.CronJobList kind=batch/v1/CronJobList
  apiVersion string envelope
@@ -1072,7 +1122,7 @@ batch.v1.PodFailurePolicyOnExitCodesRequirement
  operator string 2 required default="" enum=In|NotIn
  values []int32 3 required list=set
 batch.v1.PodFailurePolicyOnPodConditionsPattern
- status string 2 required default=""
+ status string 2 default=""
  type string 1 required default=""
 batch.v1.PodFailurePolicyRule
  action string 1 required default="" enum=Count|FailIndex|FailJob|Ignore
@@ -1108,13 +1158,13 @@ certificates.v1.CertificateSigningRequestSpec
  expirationSeconds int32 8 pointer omitempty
  extra map[][]string 6 omitempty wire=map<string,certificates.v1.ExtraValue>
  groups []string 4 omitempty list=atomic
- request bytes 1 required list=atomic
+ request bytes 1 required
  signerName string 7 required default=""
  uid string 3 omitempty
  usages []string 5 omitempty list=atomic enum=any|cert sign|client auth|code signing|content commitment|crl sign|data encipherment|decipher only|digital signature|email protection|encipher only|ipsec end system|ipsec tunnel|ipsec user|key agreement|key encipherment|microsoft sgc|netscape sgc|ocsp signing|s/mime|server auth|signing|timestamping
  username string 2 omitempty
 certificates.v1.CertificateSigningRequestStatus
- certificate bytes 2 omitempty list=atomic
+ certificate bytes 2 omitempty
  conditions []certificates.v1.CertificateSigningRequestCondition 1 omitempty list=map keys=type
 certificates.v1.ExtraValue unpublished
  items []string 1
@@ -1290,6 +1340,7 @@ core.v1.Container
  resizePolicy []core.v1.ContainerResizePolicy 23 omitempty list=atomic
  resources core.v1.ResourceRequirements 8 omitempty default={}
  restartPolicy string 24 pointer omitempty
+ restartPolicyRules []core.v1.ContainerRestartRule 25 omitempty list=atomic
  securityContext core.v1.SecurityContext 15 pointer omitempty
  startupProbe core.v1.Probe 22 pointer omitempty
  stdin boolean 16 omitempty
@@ -1300,6 +1351,10 @@ core.v1.Container
  volumeDevices []core.v1.VolumeDevice 21 omitempty list=map keys=devicePath patch=merge mergekey=devicePath
  volumeMounts []core.v1.VolumeMount 9 omitempty list=map keys=mountPath patch=merge mergekey=mountPath
  workingDir string 5 omitempty
+core.v1.ContainerExtendedResourceRequest
+ containerName string 1 required default=""
+ requestName string 3 required default=""
+ resourceName string 2 required default=""
 core.v1.ContainerImage
  names []string 1 list=atomic
  sizeBytes int64 2 omitempty
@@ -1312,6 +1367,12 @@ core.v1.ContainerPort
 core.v1.ContainerResizePolicy
  resourceName string 1 required default=""
  restartPolicy string 2 required default=""
+core.v1.ContainerRestartRule
+ action string 1 required omitempty
+ exitCodes core.v1.ContainerRestartRuleOnExitCodes 2 pointer omitempty
+core.v1.ContainerRestartRuleOnExitCodes
+ operator string 1 required omitempty
+ values []int32 2 omitempty list=set
 core.v1.ContainerState
  running core.v1.ContainerStateRunning 2 pointer omitempty
  terminated core.v1.ContainerStateTerminated 3 pointer omitempty
@@ -1397,6 +1458,7 @@ core.v1.EnvVar
 core.v1.EnvVarSource
  configMapKeyRef core.v1.ConfigMapKeySelector 3 pointer omitempty
  fieldRef core.v1.ObjectFieldSelector 1 pointer omitempty
+ fileKeyRef core.v1.FileKeySelector 5 pointer omitempty
  resourceFieldRef core.v1.ResourceFieldSelector 2 pointer omitempty
  secretKeyRef core.v1.SecretKeySelector 4 pointer omitempty
 core.v1.EphemeralContainer embed=1:core.v1.EphemeralContainerCommon
@@ -1414,6 +1476,7 @@ core.v1.EphemeralContainer embed=1:core.v1.EphemeralContainerCommon
  resizePolicy []core.v1.ContainerResizePolicy 1.23 omitempty list=atomic
  resources core.v1.ResourceRequirements 1.8 omitempty default={}
  restartPolicy string 1.24 pointer omitempty
+ restartPolicyRules []core.v1.ContainerRestartRule 1.25 omitempty list=atomic
  securityContext core.v1.SecurityContext 1.15 pointer omitempty
  startupProbe core.v1.Probe 1.22 pointer omitempty
  stdin boolean 1.16 omitempty
@@ -1489,6 +1552,11 @@ core.v1.FCVolumeSource
  readOnly boolean 4 omitempty
  targetWWNs []string 1 omitempty list=atomic
  wwids []string 5 omitempty list=atomic
+core.v1.FileKeySelector atomic
+ key string 3 required default=""
+ optional boolean 4 pointer omitempty default=false
+ path string 2 required default=""
+ volumeName string 1 required default=""
 core.v1.FlexPersistentVolumeSource
  driver string 1 required default=""
  fsType string 2 omitempty
@@ -1569,6 +1637,8 @@ core.v1.ISCSIVolumeSource
 core.v1.ImageVolumeSource
  pullPolicy string 2 omitempty enum=Always|IfNotPresent|Never
  reference string 1 omitempty
+core.v1.ImageVolumeStatus
+ imageRef string 1 required omitempty
 core.v1.KeyToPath
  key string 1 required default=""
  mode int32 3 pointer omitempty
@@ -1661,6 +1731,10 @@ core.v1.NodeAddress
 core.v1.NodeAffinity
  preferredDuringSchedulingIgnoredDuringExecution []core.v1.PreferredSchedulingTerm 2 omitempty list=atomic
  requiredDuringSchedulingIgnoredDuringExecution core.v1.NodeSelector 1 pointer omitempty
+core.v1.NodeAllocatableResourceClaimStatus
+ containers []string 2 omitempty list=set
+ resourceClaimName string 1 required default=""
+ resources map[]resource.Quantity 3 required
 core.v1.NodeCondition
  lastHeartbeatTime meta.v1.Time 3 omitempty
  lastTransitionTime meta.v1.Time 4 omitempty
@@ -1716,6 +1790,7 @@ core.v1.NodeStatus
  conditions []core.v1.NodeCondition 4 omitempty list=map keys=type patch=merge mergekey=type
  config core.v1.NodeConfigStatus 11 pointer omitempty
  daemonEndpoints core.v1.NodeDaemonEndpoints 6 omitempty default={}
+ declaredFeatures []string 14 omitempty list=atomic
  features core.v1.NodeFeatures 13 pointer omitempty
  images []core.v1.ContainerImage 8 omitempty list=atomic
  nodeInfo core.v1.NodeSystemInfo 7 omitempty default={}
@@ -1890,6 +1965,14 @@ core.v1.PodAttachOptions unpublished
  stdin boolean 1 omitempty
  stdout boolean 2 omitempty
  tty boolean 4 omitempty
+core.v1.PodCertificateProjection
+ certificateChainPath string 6 omitempty
+ credentialBundlePath string 4 omitempty
+ keyPath string 5 omitempty
+ keyType string 2 required omitempty
+ maxExpirationSeconds int32 3 pointer omitempty
+ signerName string 1 required omitempty
+ userAnnotations map[]string 7 omitempty
 core.v1.PodCondition
  lastProbeTime meta.v1.Time 3 omitempty
  lastTransitionTime meta.v1.Time 4 omitempty
@@ -1912,6 +1995,9 @@ core.v1.PodExecOptions unpublished
  stdin boolean 1 omitempty
  stdout boolean 2 omitempty
  tty boolean 4 omitempty
+core.v1.PodExtendedResourceClaimStatus
+ requestMappings []core.v1.ContainerExtendedResourceRequest 1 required list=atomic
+ resourceClaimName string 2 required default=""
 core.v1.PodIP
  ip string 1 required default=""
 core.v1.PodList kind=v1/PodList
@@ -1947,6 +2033,8 @@ core.v1.PodResourceClaimStatus
  resourceClaimName string 2 pointer omitempty
 core.v1.PodSchedulingGate
  name string 1 required default=""
+core.v1.PodSchedulingGroup union=:podGroupName>PodGroupName
+ podGroupName string 1 pointer omitempty
 core.v1.PodSecurityContext
  appArmorProfile core.v1.AppArmorProfile 11 pointer omitempty
  fsGroup int64 5 pointer omitempty
@@ -1978,6 +2066,7 @@ core.v1.PodSpec
  hostPID boolean 12 omitempty
  hostUsers boolean 37 pointer omitempty
  hostname string 16 omitempty
+ hostnameOverride string 41 pointer omitempty
  imagePullSecrets []core.v1.LocalObjectReference 15 omitempty list=map keys=name patch=merge mergekey=name
  initContainers []core.v1.Container 20 omitempty list=map keys=name patch=merge mergekey=name
  nodeName string 10 omitempty
@@ -1994,6 +2083,7 @@ core.v1.PodSpec
  runtimeClassName string 29 pointer omitempty
  schedulerName string 19 omitempty
  schedulingGates []core.v1.PodSchedulingGate 38 omitempty list=map keys=name patch=merge mergekey=name
+ schedulingGroup core.v1.PodSchedulingGroup 43 pointer omitempty
  securityContext core.v1.PodSecurityContext 14 pointer omitempty
  serviceAccount string 9 omitempty
  serviceAccountName string 8 omitempty
@@ -2005,13 +2095,16 @@ core.v1.PodSpec
  topologySpreadConstraints []core.v1.TopologySpreadConstraint 33 omitempty list=map keys=topologyKey,whenUnsatisfiable patch=merge mergekey=topologyKey
  volumes []core.v1.Volume 1 omitempty list=map keys=name patch=merge,retainKeys mergekey=name
 core.v1.PodStatus
+ allocatedResources map[]resource.Quantity 19 omitempty
  conditions []core.v1.PodCondition 2 omitempty list=map keys=type patch=merge mergekey=type
  containerStatuses []core.v1.ContainerStatus 8 omitempty list=atomic
  ephemeralContainerStatuses []core.v1.ContainerStatus 13 omitempty list=atomic
+ extendedResourceClaimStatus core.v1.PodExtendedResourceClaimStatus 18 pointer omitempty
  hostIP string 5 omitempty
  hostIPs []core.v1.HostIP 16 omitempty list=atomic patch=merge mergekey=ip
  initContainerStatuses []core.v1.ContainerStatus 10 omitempty list=atomic
  message string 3 omitempty
+ nodeAllocatableResourceClaimStatuses []core.v1.NodeAllocatableResourceClaimStatus 21 omitempty list=atomic
  nominatedNodeName string 11 omitempty
  observedGeneration int64 17 omitempty
  phase string 1 omitempty enum=Failed|Pending|Running|Succeeded|Unknown
@@ -2021,6 +2114,7 @@ core.v1.PodStatus
  reason string 4 omitempty
  resize string 14 omitempty
  resourceClaimStatuses []core.v1.PodResourceClaimStatus 15 omitempty list=map keys=name patch=merge,retainKeys mergekey=name
+ resources core.v1.ResourceRequirements 20 pointer omitempty
  startTime meta.v1.Time 7 pointer omitempty
 core.v1.PodStatusResult unpublished
  metadata meta.v1.ObjectMeta 1 omitempty
@@ -2142,6 +2236,7 @@ core.v1.ResourceFieldSelector atomic
  resource string 2 required default=""
 core.v1.ResourceHealth
  health string 2 omitempty
+ message string 6 pointer omitempty
  resourceID string 1 required default=""
 core.v1.ResourceQuota kind=v1/ResourceQuota
  apiVersion string envelope
@@ -2341,7 +2436,7 @@ core.v1.Taint
 core.v1.Toleration
  effect string 4 omitempty enum=NoExecute|NoSchedule|PreferNoSchedule
  key string 1 omitempty
- operator string 2 omitempty enum=Equal|Exists
+ operator string 2 omitempty enum=Equal|Exists|Gt|Lt
  tolerationSeconds int64 5 pointer omitempty
  value string 3 omitempty
 core.v1.TopologySelectorLabelRequirement
@@ -2415,12 +2510,14 @@ core.v1.VolumeMountStatus
  name string 1 required default=""
  readOnly boolean 3 omitempty
  recursiveReadOnly string 4 pointer omitempty
+ volumeStatus core.v1.VolumeStatus 5 pointer omitempty
 core.v1.VolumeNodeAffinity
  required core.v1.NodeSelector 1 pointer omitempty
 core.v1.VolumeProjection
  clusterTrustBundle core.v1.ClusterTrustBundleProjection 5 pointer omitempty
  configMap core.v1.ConfigMapProjection 3 pointer omitempty
  downwardAPI core.v1.DownwardAPIProjection 2 pointer omitempty
+ podCertificate core.v1.PodCertificateProjection 6 pointer omitempty
  secret core.v1.SecretProjection 1 pointer omitempty
  serviceAccountToken core.v1.ServiceAccountTokenProjection 4 pointer omitempty
 core.v1.VolumeResourceRequirements
@@ -2457,6 +2554,8 @@ core.v1.VolumeSource unpublished
  secret core.v1.SecretVolumeSource 6 pointer omitempty
  storageos core.v1.StorageOSVolumeSource 27 pointer omitempty
  vsphereVolume core.v1.VsphereVirtualDiskVolumeSource 20 pointer omitempty
+core.v1.VolumeStatus
+ image core.v1.ImageVolumeStatus 1 pointer omitempty
 core.v1.VsphereVirtualDiskVolumeSource
  fsType string 2 omitempty
  storagePolicyID string 4 omitempty
@@ -2494,7 +2593,7 @@ discovery.v1.EndpointPort atomic
 discovery.v1.EndpointSlice kind=discovery.k8s.io/v1/EndpointSlice
  addressType string 4 required default="" enum=FQDN|IPv4|IPv6
  apiVersion string envelope
- endpoints []discovery.v1.Endpoint 2 required list=atomic
+ endpoints []discovery.v1.Endpoint 2 list=atomic
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
  ports []discovery.v1.EndpointPort 3 list=atomic
@@ -2724,6 +2823,7 @@ meta.v1.ListMeta
  remainingItemCount int64 4 pointer omitempty
  resourceVersion string 2 omitempty
  selfLink string 1 omitempty
+ shardInfo meta.v1.ShardInfo 5 pointer omitempty
 meta.v1.ListOptions unpublished
  allowWatchBookmarks boolean 9 omitempty
  continue string 8 omitempty
@@ -2746,7 +2846,7 @@ meta.v1.ManagedFieldsEntry
 meta.v1.MicroTime form=microTime
 meta.v1.ObjectMeta
  annotations map[]string 12 omitempty
- creationTimestamp meta.v1.Time 8 omitempty
+ creationTimestamp meta.v1.Time 8 omitempty omitzero
  deletionGracePeriodSeconds int64 10 pointer omitempty
  deletionTimestamp meta.v1.Time 9 pointer omitempty
  finalizers []string 14 omitempty list=set patch=merge
@@ -2786,10 +2886,12 @@ meta.v1.RootPaths unpublished
 meta.v1.ServerAddressByClientCIDR
  clientCIDR string 1 required default=""
  serverAddress string 2 required default=""
+meta.v1.ShardInfo
+ selector string 1 required default=""
 meta.v1.Status kind=v1/Status
  apiVersion string envelope
  code int32 6 omitempty
- details meta.v1.StatusDetails 5 pointer omitempty list=atomic
+ details meta.v1.StatusDetails 5 pointer omitempty
  kind string envelope
  message string 3 omitempty
  metadata meta.v1.ListMeta 1 omitempty default={}
@@ -2872,7 +2974,7 @@ networking.v1.IPAddress kind=networking.k8s.io/v1/IPAddress
  apiVersion string envelope
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
- spec networking.v1.IPAddressSpec 2 omitempty default={}
+ spec networking.v1.IPAddressSpec 2 required omitempty default={}
 networking.v1.IPAddressList kind=networking.k8s.io/v1/IPAddressList
  apiVersion string envelope
  items []networking.v1.IPAddress 2 required
@@ -2971,7 +3073,7 @@ networking.v1.NetworkPolicyPort
 networking.v1.NetworkPolicySpec
  egress []networking.v1.NetworkPolicyEgressRule 3 omitempty list=atomic
  ingress []networking.v1.NetworkPolicyIngressRule 2 omitempty list=atomic
- podSelector meta.v1.LabelSelector 1 required default={}
+ podSelector meta.v1.LabelSelector 1 default={}
  policyTypes []string 4 omitempty list=atomic enum=Egress|Ingress
 networking.v1.ParentReference
  group string 1 omitempty
@@ -3036,11 +3138,11 @@ policy.v1.PodDisruptionBudgetSpec
  unhealthyPodEvictionPolicy string 4 pointer omitempty enum=AlwaysAllow|IfHealthyBudget
 policy.v1.PodDisruptionBudgetStatus
  conditions []meta.v1.Condition 7 omitempty list=map keys=type patch=merge mergekey=type
- currentHealthy int32 4 required default=0
- desiredHealthy int32 5 required default=0
+ currentHealthy int32 4 default=0
+ desiredHealthy int32 5 default=0
  disruptedPods map[]meta.v1.Time 2 omitempty
- disruptionsAllowed int32 3 required default=0
- expectedPods int32 6 required default=0
+ disruptionsAllowed int32 3 default=0
+ expectedPods int32 6 default=0
  observedGeneration int64 1 omitempty
 rbac.v1.AggregationRule
  clusterRoleSelectors []meta.v1.LabelSelector 1 omitempty list=atomic
@@ -3094,7 +3196,7 @@ rbac.v1.RoleList kind=rbac.authorization.k8s.io/v1/RoleList
  kind string envelope
  metadata meta.v1.ListMeta 1 omitempty default={}
 rbac.v1.RoleRef atomic
- apiGroup string 1 required default=""
+ apiGroup string 1 default=""
  kind string 2 required default=""
  name string 3 required default=""
 rbac.v1.Subject atomic
@@ -3105,6 +3207,210 @@ rbac.v1.Subject atomic
 resource.Quantity form=quantity
 resource.QuantityValue unpublished
  string string 1
+resource.v1.AllocatedDeviceStatus
+ conditions []meta.v1.Condition 4 list=map keys=type
+ data runtime.RawExtension 5 pointer omitempty
+ device string 3 required default=""
+ driver string 1 required default=""
+ networkData resource.v1.NetworkDeviceData 6 pointer omitempty
+ pool string 2 required default=""
+ shareID string 7 pointer omitempty
+resource.v1.AllocationResult
+ allocationTimestamp meta.v1.Time 5 pointer omitempty
+ devices resource.v1.DeviceAllocationResult 1 omitempty default={}
+ nodeSelector core.v1.NodeSelector 3 pointer omitempty
+resource.v1.CELDeviceSelector
+ expression string 1 required default=""
+resource.v1.CapacityRequestPolicy
+ default resource.Quantity 1 pointer
+ validRange resource.v1.CapacityRequestPolicyRange 4 pointer omitempty
+ validValues []resource.Quantity 3 omitempty list=atomic
+resource.v1.CapacityRequestPolicyRange
+ max resource.Quantity 2 pointer omitempty
+ min resource.Quantity 1 required pointer omitempty
+ step resource.Quantity 3 pointer omitempty
+resource.v1.CapacityRequirements
+ requests map[]resource.Quantity 1 omitempty
+resource.v1.Counter
+ value resource.Quantity 1 required
+resource.v1.CounterSet
+ counters map[]resource.v1.Counter 2 required omitempty
+ name string 1 required default=""
+resource.v1.Device
+ allNodes boolean 7 pointer omitempty
+ allowMultipleAllocations boolean 12 pointer omitempty
+ attributes map[]resource.v1.DeviceAttribute 2 omitempty
+ bindingConditions []string 10 omitempty list=atomic
+ bindingFailureConditions []string 11 omitempty list=atomic
+ bindsToNode boolean 9 pointer omitempty
+ capacity map[]resource.v1.DeviceCapacity 3 omitempty
+ consumesCounters []resource.v1.DeviceCounterConsumption 4 omitempty list=atomic
+ name string 1 required default=""
+ nodeAllocatableResourceMappings map[]resource.v1.NodeAllocatableResourceMapping 13 omitempty
+ nodeName string 5 pointer omitempty
+ nodeSelector core.v1.NodeSelector 6 pointer omitempty
+ taints []resource.v1.DeviceTaint 8 omitempty list=atomic
+resource.v1.DeviceAllocationConfiguration embed=3:resource.v1.DeviceConfiguration
+ opaque resource.v1.OpaqueDeviceConfiguration 3.1 pointer omitempty
+ requests []string 2 omitempty list=atomic
+ source string 1 required default="" enum=FromClaim|FromClass
+resource.v1.DeviceAllocationResult
+ config []resource.v1.DeviceAllocationConfiguration 2 omitempty list=atomic
+ results []resource.v1.DeviceRequestAllocationResult 1 omitempty list=atomic
+resource.v1.DeviceAttribute
+ bool boolean 3 pointer omitempty
+ bools []boolean 7 omitempty list=atomic
+ int int64 2 pointer omitempty
+ ints []int64 6 omitempty list=atomic
+ string string 4 pointer omitempty
+ strings []string 8 omitempty list=atomic
+ version string 5 pointer omitempty
+ versions []string 9 omitempty list=atomic
+resource.v1.DeviceCapacity
+ requestPolicy resource.v1.CapacityRequestPolicy 2 pointer omitempty
+ value resource.Quantity 1 required
+resource.v1.DeviceClaim
+ config []resource.v1.DeviceClaimConfiguration 3 omitempty list=atomic
+ constraints []resource.v1.DeviceConstraint 2 omitempty list=atomic
+ requests []resource.v1.DeviceRequest 1 list=atomic
+resource.v1.DeviceClaimConfiguration embed=2:resource.v1.DeviceConfiguration
+ opaque resource.v1.OpaqueDeviceConfiguration 2.1 pointer omitempty
+ requests []string 1 omitempty list=atomic
+resource.v1.DeviceClass kind=resource.k8s.io/v1/DeviceClass
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec resource.v1.DeviceClassSpec 2 required default={}
+resource.v1.DeviceClassConfiguration embed=1:resource.v1.DeviceConfiguration
+ opaque resource.v1.OpaqueDeviceConfiguration 1.1 pointer omitempty
+resource.v1.DeviceClassList kind=resource.k8s.io/v1/DeviceClassList
+ apiVersion string envelope
+ items []resource.v1.DeviceClass 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+resource.v1.DeviceClassSpec
+ config []resource.v1.DeviceClassConfiguration 2 omitempty list=atomic
+ extendedResourceName string 4 pointer omitempty
+ selectors []resource.v1.DeviceSelector 1 omitempty list=atomic
+resource.v1.DeviceConstraint
+ distinctAttribute string 3 pointer omitempty
+ matchAttribute string 2 pointer omitempty
+ requests []string 1 omitempty list=atomic
+resource.v1.DeviceCounterConsumption
+ counterSet string 1 required default=""
+ counters map[]resource.v1.Counter 2 required omitempty
+resource.v1.DeviceRequest
+ exactly resource.v1.ExactDeviceRequest 2 pointer omitempty
+ firstAvailable []resource.v1.DeviceSubRequest 3 omitempty list=atomic
+ name string 1 required default=""
+resource.v1.DeviceRequestAllocationResult
+ adminAccess boolean 5 pointer omitempty
+ bindingConditions []string 7 omitempty list=atomic
+ bindingFailureConditions []string 8 omitempty list=atomic
+ consumedCapacity map[]resource.Quantity 10 omitempty
+ device string 4 required default=""
+ driver string 2 required default=""
+ pool string 3 required default=""
+ request string 1 required default=""
+ shareID string 9 pointer omitempty
+ tolerations []resource.v1.DeviceToleration 6 omitempty list=atomic
+resource.v1.DeviceSelector
+ cel resource.v1.CELDeviceSelector 1 pointer omitempty
+resource.v1.DeviceSubRequest
+ allocationMode string 4 omitempty enum=All|ExactCount
+ capacity resource.v1.CapacityRequirements 7 pointer omitempty
+ count int64 5 omitempty
+ deviceClassName string 2 required default=""
+ name string 1 required default=""
+ selectors []resource.v1.DeviceSelector 3 omitempty list=atomic
+ tolerations []resource.v1.DeviceToleration 6 omitempty list=atomic
+resource.v1.DeviceTaint
+ effect string 3 required default="" enum=NoExecute|NoSchedule|None
+ key string 1 required default=""
+ timeAdded meta.v1.Time 4 pointer omitempty
+ value string 2 omitempty
+resource.v1.DeviceToleration
+ effect string 4 omitempty enum=NoExecute|NoSchedule|None
+ key string 1 omitempty
+ operator string 2 omitempty default="Equal" enum=Equal|Exists
+ tolerationSeconds int64 5 pointer omitempty
+ value string 3 omitempty
+resource.v1.ExactDeviceRequest
+ adminAccess boolean 5 pointer omitempty
+ allocationMode string 3 omitempty enum=All|ExactCount
+ capacity resource.v1.CapacityRequirements 7 pointer omitempty
+ count int64 4 omitempty
+ deviceClassName string 1 required default=""
+ selectors []resource.v1.DeviceSelector 2 omitempty list=atomic
+ tolerations []resource.v1.DeviceToleration 6 omitempty list=atomic
+resource.v1.NetworkDeviceData
+ hardwareAddress string 3 omitempty
+ interfaceName string 1 omitempty
+ ips []string 2 omitempty list=atomic
+resource.v1.NodeAllocatableResourceMapping
+ allocationMultiplier resource.Quantity 2 pointer omitempty
+ capacityKey string 1 pointer omitempty
+resource.v1.OpaqueDeviceConfiguration
+ driver string 1 required default=""
+ parameters runtime.RawExtension 2 required
+resource.v1.ResourceClaim kind=resource.k8s.io/v1/ResourceClaim
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec resource.v1.ResourceClaimSpec 2 required default={}
+ status resource.v1.ResourceClaimStatus 3 omitempty default={}
+resource.v1.ResourceClaimConsumerReference
+ apiGroup string 1 omitempty
+ name string 4 required default=""
+ resource string 3 required default=""
+ uid string 5 required default=""
+resource.v1.ResourceClaimList kind=resource.k8s.io/v1/ResourceClaimList
+ apiVersion string envelope
+ items []resource.v1.ResourceClaim 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+resource.v1.ResourceClaimSpec
+ devices resource.v1.DeviceClaim 1 default={}
+resource.v1.ResourceClaimStatus
+ allocation resource.v1.AllocationResult 1 pointer omitempty
+ devices []resource.v1.AllocatedDeviceStatus 4 omitempty list=map keys=driver,device,pool,shareID
+ reservedFor []resource.v1.ResourceClaimConsumerReference 2 omitempty list=map keys=uid patch=merge mergekey=uid
+resource.v1.ResourceClaimTemplate kind=resource.k8s.io/v1/ResourceClaimTemplate
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec resource.v1.ResourceClaimTemplateSpec 2 required default={}
+resource.v1.ResourceClaimTemplateList kind=resource.k8s.io/v1/ResourceClaimTemplateList
+ apiVersion string envelope
+ items []resource.v1.ResourceClaimTemplate 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+resource.v1.ResourceClaimTemplateSpec
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec resource.v1.ResourceClaimSpec 2 required default={}
+resource.v1.ResourcePool
+ generation int64 2 required default=0
+ name string 1 required default=""
+ resourceSliceCount int64 3 required default=0
+resource.v1.ResourceSlice kind=resource.k8s.io/v1/ResourceSlice
+ apiVersion string envelope
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ spec resource.v1.ResourceSliceSpec 2 required default={}
+resource.v1.ResourceSliceList kind=resource.k8s.io/v1/ResourceSliceList
+ apiVersion string envelope
+ items []resource.v1.ResourceSlice 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
+resource.v1.ResourceSliceSpec
+ allNodes boolean 5 pointer omitempty
+ devices []resource.v1.Device 6 omitempty list=atomic
+ driver string 1 required default=""
+ nodeName string 3 pointer omitempty
+ nodeSelector core.v1.NodeSelector 4 pointer omitempty
+ perDeviceNodeSelection boolean 7 pointer omitempty
+ pool resource.v1.ResourcePool 2 required default={}
+ sharedCounters []resource.v1.CounterSet 8 omitempty list=atomic
 runtime.RawExtension form=anyObject
 runtime.TypeMeta unpublished
  apiVersion string 1 omitempty
@@ -3121,7 +3427,7 @@ scheduling.v1.PriorityClass kind=scheduling.k8s.io/v1/PriorityClass
  kind string envelope
  metadata meta.v1.ObjectMeta 1 omitempty default={}
  preemptionPolicy string 5 pointer omitempty enum=Never|PreemptLowerPriority
- value int32 2 required default=0
+ value int32 2 default=0
 scheduling.v1.PriorityClassList kind=scheduling.k8s.io/v1/PriorityClassList
  apiVersion string envelope
  items []scheduling.v1.PriorityClass 2 required
@@ -3142,8 +3448,10 @@ storage.v1.CSIDriverSpec
  fsGroupPolicy string 5 pointer omitempty
  nodeAllocatableUpdatePeriodSeconds int64 9 pointer omitempty
  podInfoOnMount boolean 2 pointer omitempty
+ preventPodSchedulingIfMissing boolean 11 pointer omitempty
  requiresRepublish boolean 7 pointer omitempty
  seLinuxMount boolean 8 pointer omitempty
+ serviceAccountTokenInSecrets boolean 10 pointer omitempty
  storageCapacity boolean 4 pointer omitempty
  tokenRequests []storage.v1.TokenRequest 6 omitempty list=atomic
  volumeLifecycleModes []string 3 omitempty list=set
@@ -3219,6 +3527,17 @@ storage.v1.VolumeAttachmentStatus
  attached boolean 1 required default=false
  attachmentMetadata map[]string 2 omitempty
  detachError storage.v1.VolumeError 4 pointer omitempty
+storage.v1.VolumeAttributesClass kind=storage.k8s.io/v1/VolumeAttributesClass
+ apiVersion string envelope
+ driverName string 2 required default=""
+ kind string envelope
+ metadata meta.v1.ObjectMeta 1 omitempty default={}
+ parameters map[]string 3 omitempty
+storage.v1.VolumeAttributesClassList kind=storage.k8s.io/v1/VolumeAttributesClassList
+ apiVersion string envelope
+ items []storage.v1.VolumeAttributesClass 2 required
+ kind string envelope
+ metadata meta.v1.ListMeta 1 omitempty default={}
 storage.v1.VolumeError
  errorCode int32 3 pointer omitempty
  message string 2 omitempty

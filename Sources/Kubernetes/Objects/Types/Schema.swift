@@ -2,7 +2,7 @@ import Base
 
 /// The types of an API: what each object may hold, and how its parts merge.
 ///
-/// Data, not code: `schema/types.txt` has every type of Kubernetes 1.33, so that a further kind is
+/// Data, not code: `schema/types.txt` has every built-in type, so that a further kind is
 /// a row there and nothing here.
 public struct Schema: Sendable {
   /// In the order of their names' bytes.
@@ -10,7 +10,7 @@ public struct Schema: Sendable {
   private let places: [String: Int]
   private let kinds: [String: Int]
 
-  /// Kubernetes 1.33's, read from its text at the first use.
+  /// The built-in types, parsed at the first use.
   public static let kubernetes = Schema(SchemaReader.types(of: KubernetesText.types))
 
   /// Two types of one name are a programmer error.

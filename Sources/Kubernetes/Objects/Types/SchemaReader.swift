@@ -97,6 +97,7 @@ enum SchemaReader {
       case "required": options.isRequired = true
       case "pointer": options.isPointer = true
       case "omitempty": options.omitsEmpty = true
+      case "omitzero": options.omitsZero = true
       case "list": list = value
       case "keys": options.keys = texts(value)
       case "patch": options.patch = strategy(value)
@@ -120,6 +121,7 @@ enum SchemaReader {
     var isRequired = false
     var isPointer = false
     var omitsEmpty = false
+    var omitsZero = false
     var keys: [String] = []
     var patch = FieldSchema.PatchStrategy()
     var mergeKey: String?
@@ -132,6 +134,7 @@ enum SchemaReader {
       FieldSchema(
         name: string(words[1]), type: valueType(words[2]), wire: wire(string(words[3])),
         wireType: wireType, isRequired: isRequired, isPointer: isPointer, omitsEmpty: omitsEmpty,
+        omitsZero: omitsZero,
         list: list.map(listKind), isAtomic: isAtomic, patch: patch, mergeKey: mergeKey,
         defaultValue: defaultValue, allowed: allowed)
     }

@@ -135,6 +135,7 @@ public enum CoreV1 {
     public var resizePolicy: [CoreV1.ContainerResizePolicy] { get { json[views: "resizePolicy"] } set { json[views: "resizePolicy"] = newValue } }
     public var resources: CoreV1.ResourceRequirements { get { .init(json[object: "resources"]) } set { json[object: "resources"] = newValue.json } }
     public var restartPolicy: String? { get { json[optionalString: "restartPolicy"] } set { json[optionalString: "restartPolicy"] = newValue } }
+    public var restartPolicyRules: [CoreV1.ContainerRestartRule] { get { json[views: "restartPolicyRules"] } set { json[views: "restartPolicyRules"] = newValue } }
     public var securityContext: CoreV1.SecurityContext? { get { json[optionalObject: "securityContext"].map { .init($0) } } set { json[optionalObject: "securityContext"] = newValue?.json } }
     public var startupProbe: CoreV1.Probe? { get { json[optionalObject: "startupProbe"].map { .init($0) } } set { json[optionalObject: "startupProbe"] = newValue?.json } }
     public var stdin: Bool { get { json[bool: "stdin"] } set { json[bool: "stdin"] = newValue } }
@@ -145,6 +146,14 @@ public enum CoreV1 {
     public var volumeDevices: [CoreV1.VolumeDevice] { get { json[views: "volumeDevices"] } set { json[views: "volumeDevices"] = newValue } }
     public var volumeMounts: [CoreV1.VolumeMount] { get { json[views: "volumeMounts"] } set { json[views: "volumeMounts"] = newValue } }
     public var workingDir: String { get { json[string: "workingDir"] } set { json[string: "workingDir"] = newValue } }
+  }
+
+  public struct ContainerExtendedResourceRequest: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var containerName: String { get { json[string: "containerName", omitsEmpty: false] } set { json[string: "containerName", omitsEmpty: false] = newValue } }
+    public var requestName: String { get { json[string: "requestName", omitsEmpty: false] } set { json[string: "requestName", omitsEmpty: false] = newValue } }
+    public var resourceName: String { get { json[string: "resourceName", omitsEmpty: false] } set { json[string: "resourceName", omitsEmpty: false] = newValue } }
   }
 
   public struct ContainerImage: ObjectView {
@@ -169,6 +178,20 @@ public enum CoreV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var resourceName: String { get { json[string: "resourceName", omitsEmpty: false] } set { json[string: "resourceName", omitsEmpty: false] = newValue } }
     public var restartPolicy: String { get { json[string: "restartPolicy", omitsEmpty: false] } set { json[string: "restartPolicy", omitsEmpty: false] = newValue } }
+  }
+
+  public struct ContainerRestartRule: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var action: String { get { json[string: "action"] } set { json[string: "action"] = newValue } }
+    public var exitCodes: CoreV1.ContainerRestartRuleOnExitCodes? { get { json[optionalObject: "exitCodes"].map { .init($0) } } set { json[optionalObject: "exitCodes"] = newValue?.json } }
+  }
+
+  public struct ContainerRestartRuleOnExitCodes: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var `operator`: String { get { json[string: "operator"] } set { json[string: "operator"] = newValue } }
+    public var values: [Int64] { get { json[integers: "values"] } set { json[integers: "values"] = newValue } }
   }
 
   public struct ContainerState: ObjectView {
@@ -321,6 +344,7 @@ public enum CoreV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var configMapKeyRef: CoreV1.ConfigMapKeySelector? { get { json[optionalObject: "configMapKeyRef"].map { .init($0) } } set { json[optionalObject: "configMapKeyRef"] = newValue?.json } }
     public var fieldRef: CoreV1.ObjectFieldSelector? { get { json[optionalObject: "fieldRef"].map { .init($0) } } set { json[optionalObject: "fieldRef"] = newValue?.json } }
+    public var fileKeyRef: CoreV1.FileKeySelector? { get { json[optionalObject: "fileKeyRef"].map { .init($0) } } set { json[optionalObject: "fileKeyRef"] = newValue?.json } }
     public var resourceFieldRef: CoreV1.ResourceFieldSelector? { get { json[optionalObject: "resourceFieldRef"].map { .init($0) } } set { json[optionalObject: "resourceFieldRef"] = newValue?.json } }
     public var secretKeyRef: CoreV1.SecretKeySelector? { get { json[optionalObject: "secretKeyRef"].map { .init($0) } } set { json[optionalObject: "secretKeyRef"] = newValue?.json } }
   }
@@ -342,6 +366,7 @@ public enum CoreV1 {
     public var resizePolicy: [CoreV1.ContainerResizePolicy] { get { json[views: "resizePolicy"] } set { json[views: "resizePolicy"] = newValue } }
     public var resources: CoreV1.ResourceRequirements { get { .init(json[object: "resources"]) } set { json[object: "resources"] = newValue.json } }
     public var restartPolicy: String? { get { json[optionalString: "restartPolicy"] } set { json[optionalString: "restartPolicy"] = newValue } }
+    public var restartPolicyRules: [CoreV1.ContainerRestartRule] { get { json[views: "restartPolicyRules"] } set { json[views: "restartPolicyRules"] = newValue } }
     public var securityContext: CoreV1.SecurityContext? { get { json[optionalObject: "securityContext"].map { .init($0) } } set { json[optionalObject: "securityContext"] = newValue?.json } }
     public var startupProbe: CoreV1.Probe? { get { json[optionalObject: "startupProbe"].map { .init($0) } } set { json[optionalObject: "startupProbe"] = newValue?.json } }
     public var stdin: Bool { get { json[bool: "stdin"] } set { json[bool: "stdin"] = newValue } }
@@ -403,6 +428,15 @@ public enum CoreV1 {
     public var command: [String] { get { json[strings: "command"] } set { json[strings: "command"] = newValue } }
   }
 
+  public struct FileKeySelector: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var key: String { get { json[string: "key", omitsEmpty: false] } set { json[string: "key", omitsEmpty: false] = newValue } }
+    public var optional: Bool? { get { json[optionalBool: "optional"] } set { json[optionalBool: "optional"] = newValue } }
+    public var path: String { get { json[string: "path", omitsEmpty: false] } set { json[string: "path", omitsEmpty: false] = newValue } }
+    public var volumeName: String { get { json[string: "volumeName", omitsEmpty: false] } set { json[string: "volumeName", omitsEmpty: false] = newValue } }
+  }
+
   public struct GRPCAction: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -445,6 +479,12 @@ public enum CoreV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var path: String { get { json[string: "path", omitsEmpty: false] } set { json[string: "path", omitsEmpty: false] = newValue } }
     public var type: String? { get { json[optionalString: "type"] } set { json[optionalString: "type"] = newValue } }
+  }
+
+  public struct ImageVolumeStatus: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var imageRef: String { get { json[string: "imageRef"] } set { json[string: "imageRef"] = newValue } }
   }
 
   public struct KeyToPath: ObjectView {
@@ -562,6 +602,14 @@ public enum CoreV1 {
     public var requiredDuringSchedulingIgnoredDuringExecution: CoreV1.NodeSelector? { get { json[optionalObject: "requiredDuringSchedulingIgnoredDuringExecution"].map { .init($0) } } set { json[optionalObject: "requiredDuringSchedulingIgnoredDuringExecution"] = newValue?.json } }
   }
 
+  public struct NodeAllocatableResourceClaimStatus: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var containers: [String] { get { json[strings: "containers"] } set { json[strings: "containers"] = newValue } }
+    public var resourceClaimName: String { get { json[string: "resourceClaimName", omitsEmpty: false] } set { json[string: "resourceClaimName", omitsEmpty: false] = newValue } }
+    public var resources: ResourceList { get { json[resources: "resources"] } set { json[resources: "resources"] = newValue } }
+  }
+
   public struct NodeConfigSource: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -645,6 +693,7 @@ public enum CoreV1 {
     public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var config: CoreV1.NodeConfigStatus? { get { json[optionalObject: "config"].map { .init($0) } } set { json[optionalObject: "config"] = newValue?.json } }
     public var daemonEndpoints: CoreV1.NodeDaemonEndpoints { get { .init(json[object: "daemonEndpoints"]) } set { json[object: "daemonEndpoints"] = newValue.json } }
+    public var declaredFeatures: [String] { get { json[strings: "declaredFeatures"] } set { json[strings: "declaredFeatures"] = newValue } }
     public var features: CoreV1.NodeFeatures? { get { json[optionalObject: "features"].map { .init($0) } } set { json[optionalObject: "features"] = newValue?.json } }
     public var images: [CoreV1.ContainerImage] { get { json[views: "images"] } set { json[views: "images"] = newValue } }
     public var nodeInfo: CoreV1.NodeSystemInfo { get { .init(json[object: "nodeInfo"]) } set { json[object: "nodeInfo"] = newValue.json } }
@@ -836,6 +885,18 @@ public enum CoreV1 {
     public var requiredDuringSchedulingIgnoredDuringExecution: [CoreV1.PodAffinityTerm] { get { json[views: "requiredDuringSchedulingIgnoredDuringExecution"] } set { json[views: "requiredDuringSchedulingIgnoredDuringExecution"] = newValue } }
   }
 
+  public struct PodCertificateProjection: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var certificateChainPath: String { get { json[string: "certificateChainPath"] } set { json[string: "certificateChainPath"] = newValue } }
+    public var credentialBundlePath: String { get { json[string: "credentialBundlePath"] } set { json[string: "credentialBundlePath"] = newValue } }
+    public var keyPath: String { get { json[string: "keyPath"] } set { json[string: "keyPath"] = newValue } }
+    public var keyType: String { get { json[string: "keyType"] } set { json[string: "keyType"] = newValue } }
+    public var maxExpirationSeconds: Int64? { get { json[optionalInt32: "maxExpirationSeconds"] } set { json[optionalInt32: "maxExpirationSeconds"] = newValue } }
+    public var signerName: String { get { json[string: "signerName"] } set { json[string: "signerName"] = newValue } }
+    public var userAnnotations: StringMap { get { json[map: "userAnnotations"] } set { json[map: "userAnnotations"] = newValue } }
+  }
+
   public struct PodDNSConfig: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -849,6 +910,13 @@ public enum CoreV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var name: String { get { json[string: "name"] } set { json[string: "name"] = newValue } }
     public var value: String? { get { json[optionalString: "value"] } set { json[optionalString: "value"] = newValue } }
+  }
+
+  public struct PodExtendedResourceClaimStatus: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var requestMappings: [CoreV1.ContainerExtendedResourceRequest] { get { json[views: "requestMappings", omitsEmpty: false] } set { json[views: "requestMappings", omitsEmpty: false] = newValue } }
+    public var resourceClaimName: String { get { json[string: "resourceClaimName", omitsEmpty: false] } set { json[string: "resourceClaimName", omitsEmpty: false] = newValue } }
   }
 
   public struct PodIP: ObjectView {
@@ -890,6 +958,12 @@ public enum CoreV1 {
     public var name: String { get { json[string: "name", omitsEmpty: false] } set { json[string: "name", omitsEmpty: false] = newValue } }
   }
 
+  public struct PodSchedulingGroup: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var podGroupName: String? { get { json[optionalString: "podGroupName"] } set { json[optionalString: "podGroupName"] = newValue } }
+  }
+
   public struct PodSecurityContext: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
@@ -925,6 +999,7 @@ public enum CoreV1 {
     public var hostPID: Bool { get { json[bool: "hostPID"] } set { json[bool: "hostPID"] = newValue } }
     public var hostUsers: Bool? { get { json[optionalBool: "hostUsers"] } set { json[optionalBool: "hostUsers"] = newValue } }
     public var hostname: String { get { json[string: "hostname"] } set { json[string: "hostname"] = newValue } }
+    public var hostnameOverride: String? { get { json[optionalString: "hostnameOverride"] } set { json[optionalString: "hostnameOverride"] = newValue } }
     public var imagePullSecrets: [CoreV1.LocalObjectReference] { get { json[views: "imagePullSecrets"] } set { json[views: "imagePullSecrets"] = newValue } }
     public var initContainers: [CoreV1.Container] { get { json[views: "initContainers"] } set { json[views: "initContainers"] = newValue } }
     public var nodeName: String { get { json[string: "nodeName"] } set { json[string: "nodeName"] = newValue } }
@@ -941,6 +1016,7 @@ public enum CoreV1 {
     public var runtimeClassName: String? { get { json[optionalString: "runtimeClassName"] } set { json[optionalString: "runtimeClassName"] = newValue } }
     public var schedulerName: String { get { json[string: "schedulerName"] } set { json[string: "schedulerName"] = newValue } }
     public var schedulingGates: [CoreV1.PodSchedulingGate] { get { json[views: "schedulingGates"] } set { json[views: "schedulingGates"] = newValue } }
+    public var schedulingGroup: CoreV1.PodSchedulingGroup? { get { json[optionalObject: "schedulingGroup"].map { .init($0) } } set { json[optionalObject: "schedulingGroup"] = newValue?.json } }
     public var securityContext: CoreV1.PodSecurityContext? { get { json[optionalObject: "securityContext"].map { .init($0) } } set { json[optionalObject: "securityContext"] = newValue?.json } }
     public var serviceAccount: String { get { json[string: "serviceAccount"] } set { json[string: "serviceAccount"] = newValue } }
     public var serviceAccountName: String { get { json[string: "serviceAccountName"] } set { json[string: "serviceAccountName"] = newValue } }
@@ -956,13 +1032,16 @@ public enum CoreV1 {
   public struct PodStatus: ObjectView {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
+    public var allocatedResources: ResourceList { get { json[resources: "allocatedResources"] } set { json[resources: "allocatedResources"] = newValue } }
     public var conditions: [AnyKind.Condition] { get { json[views: "conditions"] } set { json[views: "conditions"] = newValue } }
     public var containerStatuses: [CoreV1.ContainerStatus] { get { json[views: "containerStatuses"] } set { json[views: "containerStatuses"] = newValue } }
     public var ephemeralContainerStatuses: [CoreV1.ContainerStatus] { get { json[views: "ephemeralContainerStatuses"] } set { json[views: "ephemeralContainerStatuses"] = newValue } }
+    public var extendedResourceClaimStatus: CoreV1.PodExtendedResourceClaimStatus? { get { json[optionalObject: "extendedResourceClaimStatus"].map { .init($0) } } set { json[optionalObject: "extendedResourceClaimStatus"] = newValue?.json } }
     public var hostIP: String { get { json[string: "hostIP"] } set { json[string: "hostIP"] = newValue } }
     public var hostIPs: [CoreV1.HostIP] { get { json[views: "hostIPs"] } set { json[views: "hostIPs"] = newValue } }
     public var initContainerStatuses: [CoreV1.ContainerStatus] { get { json[views: "initContainerStatuses"] } set { json[views: "initContainerStatuses"] = newValue } }
     public var message: String { get { json[string: "message"] } set { json[string: "message"] = newValue } }
+    public var nodeAllocatableResourceClaimStatuses: [CoreV1.NodeAllocatableResourceClaimStatus] { get { json[views: "nodeAllocatableResourceClaimStatuses"] } set { json[views: "nodeAllocatableResourceClaimStatuses"] = newValue } }
     public var nominatedNodeName: String { get { json[string: "nominatedNodeName"] } set { json[string: "nominatedNodeName"] = newValue } }
     public var observedGeneration: Int64 { get { json[int64: "observedGeneration"] } set { json[int64: "observedGeneration"] = newValue } }
     public var phase: String { get { json[string: "phase"] } set { json[string: "phase"] = newValue } }
@@ -972,6 +1051,7 @@ public enum CoreV1 {
     public var reason: String { get { json[string: "reason"] } set { json[string: "reason"] = newValue } }
     public var resize: String { get { json[string: "resize"] } set { json[string: "resize"] = newValue } }
     public var resourceClaimStatuses: [CoreV1.PodResourceClaimStatus] { get { json[views: "resourceClaimStatuses"] } set { json[views: "resourceClaimStatuses"] = newValue } }
+    public var resources: CoreV1.ResourceRequirements? { get { json[optionalObject: "resources"].map { .init($0) } } set { json[optionalObject: "resources"] = newValue?.json } }
     public var startTime: WallTime? { get { json[time: "startTime"] } set { json[time: "startTime"] = newValue } }
   }
 
@@ -1038,6 +1118,7 @@ public enum CoreV1 {
     public var json: JSONObject
     public init(_ json: JSONObject) { self.json = json }
     public var health: String { get { json[string: "health"] } set { json[string: "health"] = newValue } }
+    public var message: String? { get { json[optionalString: "message"] } set { json[optionalString: "message"] = newValue } }
     public var resourceID: String { get { json[string: "resourceID", omitsEmpty: false] } set { json[string: "resourceID", omitsEmpty: false] = newValue } }
   }
 
@@ -1351,6 +1432,7 @@ public enum CoreV1 {
     public var name: String { get { json[string: "name", omitsEmpty: false] } set { json[string: "name", omitsEmpty: false] = newValue } }
     public var readOnly: Bool { get { json[bool: "readOnly"] } set { json[bool: "readOnly"] = newValue } }
     public var recursiveReadOnly: String? { get { json[optionalString: "recursiveReadOnly"] } set { json[optionalString: "recursiveReadOnly"] = newValue } }
+    public var volumeStatus: CoreV1.VolumeStatus? { get { json[optionalObject: "volumeStatus"].map { .init($0) } } set { json[optionalObject: "volumeStatus"] = newValue?.json } }
   }
 
   public struct VolumeNodeAffinity: ObjectView {
@@ -1365,6 +1447,7 @@ public enum CoreV1 {
     public var clusterTrustBundle: CoreV1.ClusterTrustBundleProjection? { get { json[optionalObject: "clusterTrustBundle"].map { .init($0) } } set { json[optionalObject: "clusterTrustBundle"] = newValue?.json } }
     public var configMap: CoreV1.ConfigMapProjection? { get { json[optionalObject: "configMap"].map { .init($0) } } set { json[optionalObject: "configMap"] = newValue?.json } }
     public var downwardAPI: CoreV1.DownwardAPIProjection? { get { json[optionalObject: "downwardAPI"].map { .init($0) } } set { json[optionalObject: "downwardAPI"] = newValue?.json } }
+    public var podCertificate: CoreV1.PodCertificateProjection? { get { json[optionalObject: "podCertificate"].map { .init($0) } } set { json[optionalObject: "podCertificate"] = newValue?.json } }
     public var secret: CoreV1.SecretProjection? { get { json[optionalObject: "secret"].map { .init($0) } } set { json[optionalObject: "secret"] = newValue?.json } }
     public var serviceAccountToken: CoreV1.ServiceAccountTokenProjection? { get { json[optionalObject: "serviceAccountToken"].map { .init($0) } } set { json[optionalObject: "serviceAccountToken"] = newValue?.json } }
   }
@@ -1374,6 +1457,12 @@ public enum CoreV1 {
     public init(_ json: JSONObject) { self.json = json }
     public var limits: ResourceList { get { json[resources: "limits"] } set { json[resources: "limits"] = newValue } }
     public var requests: ResourceList { get { json[resources: "requests"] } set { json[resources: "requests"] = newValue } }
+  }
+
+  public struct VolumeStatus: ObjectView {
+    public var json: JSONObject
+    public init(_ json: JSONObject) { self.json = json }
+    public var image: CoreV1.ImageVolumeStatus? { get { json[optionalObject: "image"].map { .init($0) } } set { json[optionalObject: "image"] = newValue?.json } }
   }
 
   public struct WeightedPodAffinityTerm: ObjectView {

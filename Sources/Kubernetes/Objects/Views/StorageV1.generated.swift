@@ -21,8 +21,10 @@ public enum StorageV1 {
     public var fsGroupPolicy: String? { get { json[optionalString: "fsGroupPolicy"] } set { json[optionalString: "fsGroupPolicy"] = newValue } }
     public var nodeAllocatableUpdatePeriodSeconds: Int64? { get { json[optionalInt64: "nodeAllocatableUpdatePeriodSeconds"] } set { json[optionalInt64: "nodeAllocatableUpdatePeriodSeconds"] = newValue } }
     public var podInfoOnMount: Bool? { get { json[optionalBool: "podInfoOnMount"] } set { json[optionalBool: "podInfoOnMount"] = newValue } }
+    public var preventPodSchedulingIfMissing: Bool? { get { json[optionalBool: "preventPodSchedulingIfMissing"] } set { json[optionalBool: "preventPodSchedulingIfMissing"] = newValue } }
     public var requiresRepublish: Bool? { get { json[optionalBool: "requiresRepublish"] } set { json[optionalBool: "requiresRepublish"] = newValue } }
     public var seLinuxMount: Bool? { get { json[optionalBool: "seLinuxMount"] } set { json[optionalBool: "seLinuxMount"] = newValue } }
+    public var serviceAccountTokenInSecrets: Bool? { get { json[optionalBool: "serviceAccountTokenInSecrets"] } set { json[optionalBool: "serviceAccountTokenInSecrets"] = newValue } }
     public var storageCapacity: Bool? { get { json[optionalBool: "storageCapacity"] } set { json[optionalBool: "storageCapacity"] = newValue } }
     public var tokenRequests: [StorageV1.TokenRequest] { get { json[views: "tokenRequests"] } set { json[views: "tokenRequests"] = newValue } }
     public var volumeLifecycleModes: [String] { get { json[strings: "volumeLifecycleModes"] } set { json[strings: "volumeLifecycleModes"] = newValue } }
