@@ -1,7 +1,7 @@
 import Base
 
 /// An expression of the Common Expression Language that has been parsed and checked, as Kubernetes
-/// 1.33 has that language (github.com/google/cel-spec, doc/langdef.md).
+/// has that language (github.com/google/cel-spec, doc/langdef.md).
 ///
 ///     text --Parser--> Syntax --Checker--> Term --Evaluation--> Value
 ///                                            \--CostEstimate--> estimated cost

@@ -3,6 +3,7 @@ extension Checker {
     -> Term
   {
     if let target, let loop = macro(name, over: target, arguments) { return loop }
+    if let term = expansion(of: name, on: target, arguments, at: offset) { return term }
     // `sets.contains` is one name, unless a loop's variable hides its first part.
     if let space = target?.dottedName, !isLocal(space), library["\(space).\(name)"] != nil {
       return call("\(space).\(name)", on: nil, arguments, at: offset)
@@ -25,6 +26,29 @@ extension Checker {
     let term = resolve(name, isMember: target != nil, operands, at: offset)
     if name == "format", case .call = term.form { checkFormat(operands, written, at: offset) }
     return specialize(term, written)
+  }
+
+  /// Checks a macro that is defined by other calls. Returns nil for any other call.
+  private mutating func expansion(
+    of name: String, on target: Syntax?, _ arguments: [Syntax], at offset: Int
+  ) -> Term? {
+    guard let target else { return nil }
+    func mapping(_ list: Syntax, _ variable: Syntax, to body: Syntax) -> Syntax {
+      Syntax(.call("map", target: list, [variable, body]), at: offset)
+    }
+    if name == "bind", target.dottedName == "cel", library.hasBindings, arguments.count == 3 {
+      let list = Syntax(.list([.init(value: arguments[1], isOptional: false)]), at: offset)
+      let first = Syntax(.literal(.int(0)), at: offset)
+      return call(
+        "_[_]", on: nil, [mapping(list, arguments[0], to: arguments[2]), first], at: offset)
+    }
+    guard name == "sortBy", arguments.count == 2 else { return nil }
+    // The target is checked only once, or a chain of these macros would take exponential time.
+    let pair = [arguments[0], arguments[1]].map {
+      Syntax(.call("dyn", target: nil, [$0]), at: offset)
+    }
+    let pairs = Syntax(.list(pair.map { .init(value: $0, isOptional: false) }), at: offset)
+    return call("@sortPairs", on: nil, [mapping(target, arguments[0], to: pairs)], at: offset)
   }
 
   /// These have signatures like functions, but do not evaluate all their operands.

@@ -35,6 +35,7 @@ struct Checker {
         call(name, on: target, arguments, at: syntax.offset)
       case .list(let items): list(items)
       case .map(let entries): map(entries)
+      case .structure(let name, let fields): structure(name, fields, at: syntax.offset)
       }
     let isTooLarge = term.type.size(upTo: Self.typeSizeMax) == Self.typeSizeMax
     return isTooLarge ? fault("the type of this expression is too large", at: syntax.offset) : term
@@ -121,6 +122,20 @@ struct Checker {
       )
     }
     return Term(.map(checked), .map(keyType ?? .dyn, valueType ?? .dyn))
+  }
+
+  /// A structure is a map at run time. Its fields are checked when the result is used.
+  private mutating func structure(
+    _ name: String, _ fields: [(key: Syntax, Syntax.Element)], at offset: Int
+  ) -> Term {
+    guard library.structures.contains(String(name.prefix { $0 != "." })) else {
+      return undeclared(name, at: offset)
+    }
+    let checked = fields.map { key, value in
+      var type: ValueType?
+      return (key: check(key), element(value, joining: &type))
+    }
+    return Term(.map(checked), .object(name: name, fields: [:]))
   }
 
   /// `common` is the type of the elements so far.

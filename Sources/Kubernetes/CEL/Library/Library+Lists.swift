@@ -60,6 +60,60 @@ extension Library {
     }
   }
 
+  /// Adds the functions of CEL's list extension.
+  mutating func addListTransforms() {
+    let (list, eachItem): (ValueType, Overload.Measure) = (.list(.first), { 11 + $0[0] })
+    let eachPair: Overload.Measure = { 11 + 2 * $0[0] * $0[0] }
+    add(".reverse", [list], list, cost: eachItem, growth: .likeFirst) {
+      Value($0.items(0).reversed())
+    }
+    add(".slice", [list, .int, .int], list, cost: eachItem, growth: .likeFirst) {
+      arguments throws(EvaluationError) in
+      let (items, start, end) = (arguments.items(0), arguments.int(1), arguments.int(2))
+      guard 0 <= start, start <= end, end <= items.count else {
+        throw .failed("cannot slice(\(start), \(end)) a list of length \(items.count)")
+      }
+      return Value(Array(items[Int(start)..<Int(end)]))
+    }
+    add(".distinct", [list], list, cost: eachPair, growth: .likeFirst) { arguments in
+      Value(
+        arguments.items(0).reduce(into: []) { if !$0.contains(where: $1.equals) { $0.append($1) } })
+    }
+    add(".flatten", [.list(list)], list, cost: eachItem) { Value(Self.flattened($0.items(0), 1)) }
+    add(".flatten", [.list(.dyn), .int], .list(.dyn), cost: eachItem) {
+      arguments throws(EvaluationError) in
+      guard arguments.int(1) >= 0 else { throw .failed("level must be non-negative") }
+      return Value(Self.flattened(arguments.items(0), arguments.int(1)))
+    }
+    add(".sort", [list], list, cost: eachPair, growth: .likeFirst) {
+      arguments throws(EvaluationError) in
+      try Self.sorted(arguments.items(0).map { ($0, $0) })
+    }
+    add("@sortPairs", [.list(.list(.dyn))], .list(.dyn), cost: eachPair) {
+      arguments throws(EvaluationError) in
+      try Self.sorted(
+        arguments.items(0).map { Arguments(values: [$0]).items(0) }.map { ($0[0], $0[1]) })
+    }
+    var range = Overload(parameters: [.int], result: .list(.int)) {
+      Value((0..<max(0, $0.int(0))).map(Value.int))
+    }
+    range.furtherCost = { max(0, Double(Arguments(values: $0).int(0))) }
+    add("lists.range", range)
+  }
+
+  private static func flattened(_ items: [Value], _ depth: Int64) -> [Value] {
+    items.flatMap { item -> [Value] in
+      guard depth > 0, case .list(let list) = item else { return [item] }
+      return flattened(list.items, depth - 1)
+    }
+  }
+
+  private static func sorted(_ pairs: [(item: Value, key: Value)]) throws(EvaluationError) -> Value
+  {
+    for pair in pairs { _ = try order(pair.key, pairs[0].key) }
+    return Value(pairs.sorted { $0.key.order(beside: $1.key) == -1 }.map(\.item))
+  }
+
   private static func order(_ left: Value, _ right: Value) throws(EvaluationError) -> Int {
     guard let order = left.order(beside: right) else { throw .noOverload }
     return order

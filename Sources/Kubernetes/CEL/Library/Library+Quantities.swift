@@ -1,4 +1,4 @@
-import Objects
+public import Objects
 
 /// A quantity such as `1.5Gi`, as expressions have it.
 private struct QuantityValue: OpaqueValue, CustomStringConvertible {
@@ -15,6 +15,14 @@ private struct QuantityValue: OpaqueValue, CustomStringConvertible {
   var integer: Int64? {
     !hasFraction && amount.isWhole && Quantity(amount.value) == amount ? amount.value : nil
   }
+}
+
+extension Value {
+  public init(quantity: Quantity) { self = .opaque(QuantityValue(amount: quantity)) }
+}
+
+extension ValueType {
+  public static let quantity = QuantityValue.type
 }
 
 extension Library {

@@ -5,9 +5,13 @@ public struct Library: Sendable {
   private var overloads: [String: [Overload]] = [:]
   /// Expressions may name these types.
   private(set) var opaqueTypes: Set<String> = []
+  /// The types that `Type{field: value}` can create, together with those named `Type.*`.
+  var structures: Set<String> = []
+  /// Whether `cel.bind` is available.
+  var hasBindings = false
 
-  /// It has CEL's own functions, and those that Kubernetes adds for texts, lists, sets, optional
-  /// values, URLs, quantities, addresses and named formats.
+  /// CEL's own functions, and those that Kubernetes adds for strings, lists, sets, optional values,
+  /// URLs, quantities, addresses, named formats and semantic versions.
   public static let kubernetes: Library = {
     var library = Library()
     library.addOperators()
@@ -17,11 +21,13 @@ public struct Library: Sendable {
     library.addTexts()
     library.addPatterns()
     library.addLists()
+    library.addListTransforms()
     library.addOptionals()
     library.addURLs()
     library.addQuantities()
     library.addAddresses()
     library.addFormats()
+    library.addVersions()
     return library
   }()
 

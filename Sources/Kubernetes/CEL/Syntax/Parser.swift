@@ -92,6 +92,9 @@ struct Parser {
           !isOptional && take("(")
           ? try node(.call(name, target: operand, try arguments()), at: bracket)
           : try node(.field(operand, name, isOptional: isOptional), at: mark)
+      } else if case .symbol("{") = tokens[position].kind, let type = operand.dottedName {
+        position += 1
+        operand = try structure(type, at: mark)
       } else {
         return operand
       }
@@ -153,6 +156,17 @@ struct Parser {
       entries.append((key, .init(value: try expression(), isOptional: isOptional)))
     }
     return try node(.map(entries), at: start)
+  }
+
+  private mutating func structure(_ type: String, at start: Int) throws(Fault) -> Syntax {
+    var fields: [(key: Syntax, Syntax.Element)] = []
+    while try hasElement(before: "}", isFirst: fields.isEmpty) {
+      let (isOptional, mark) = (take("?"), offset)
+      let key = Syntax(.literal(Value(try name())), at: mark)
+      try expect(":")
+      fields.append((key, .init(value: try expression(), isOptional: isOptional)))
+    }
+    return try node(.structure(type, fields), at: start)
   }
 
   /// Takes a comma or the closing bracket. A comma may follow the last element.

@@ -15,6 +15,8 @@ final class Syntax {
     case call(String, target: Syntax?, [Syntax])
     case list([Element])
     case map([(key: Syntax, Element)])
+    /// `Type{field: value}`. The keys are string literals.
+    case structure(String, [(key: Syntax, Element)])
   }
 
   /// An item of a list or a value of a map. An optional one is left out where it has no value.
@@ -32,7 +34,7 @@ final class Syntax {
       case .field(let operand, _, _): [operand]
       case .call(_, let target, let arguments): arguments + [target].compactMap(\.self)
       case .list(let items): items.map(\.value)
-      case .map(let entries): entries.flatMap { [$0, $1.value] }
+      case .map(let entries), .structure(_, let entries): entries.flatMap { [$0, $1.value] }
       }
     height = 1 + (parts.map(\.height).max() ?? 0)
   }

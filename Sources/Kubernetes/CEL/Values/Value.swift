@@ -141,6 +141,8 @@ public struct ValueMap: Sendable {
   private(set) var extent = 0.0
   private(set) var depth = 1
   private var places: [Key: Int] = [:]
+  /// The value of every key that has no entry.
+  public var fallback: Value?
 
   /// Numbers of different types are one key where they are equal.
   private enum Key: Hashable {
@@ -167,7 +169,7 @@ public struct ValueMap: Sendable {
   }
 
   public subscript(key: Value) -> Value? {
-    Key(key).flatMap { places[$0] }.map { entries[$0].value }
+    Key(key).flatMap { places[$0] }.map { entries[$0].value } ?? fallback
   }
 
   mutating func insert(_ value: Value, at key: Value) throws(EvaluationError) {

@@ -1,0 +1,33 @@
+import JSON
+import Base
+
+extension Library {
+  /// Adds the functions of semantic versions.
+  mutating func addVersions() {
+    let type = SemanticVersion.type
+    @Sendable func parse(_ arguments: Arguments) -> SemanticVersion? {
+      let normalizes = arguments.values.count > 1 && arguments[1].equals(.bool(true))
+      return SemanticVersion(arguments.text(0), normalizing: normalizes)
+    }
+    @Sendable func order(_ arguments: Arguments) -> Int64 {
+      let versions = (0...1).map { arguments.opaque($0, SemanticVersion.self) }
+      return versions[0] == versions[1] ? 0 : versions[0] < versions[1] ? -1 : 1
+    }
+    for parameters: [ValueType] in [[.string], [.string, .bool]] {
+      add("isSemver", parameters, .bool, cost: Self.onePass) { .bool(parse($0) != nil) }
+      add("semver", parameters, type, cost: Self.onePass, growth: .likeFirst) {
+        arguments throws(EvaluationError) in
+        guard let version = parse(arguments) else {
+          throw .failed("\(GoText.quoted(arguments.text(0).truncated())) is not a semantic version")
+        }
+        return .opaque(version)
+      }
+    }
+    for (index, name) in [".major", ".minor", ".patch"].enumerated() {
+      add(name, [type], .int) { .int($0.opaque(0, SemanticVersion.self).numbers[index]) }
+    }
+    add(".isLessThan", [type, type], .bool) { .bool(order($0) < 0) }
+    add(".isGreaterThan", [type, type], .bool) { .bool(order($0) > 0) }
+    add(".compareTo", [type, type], .int) { .int(order($0)) }
+  }
+}

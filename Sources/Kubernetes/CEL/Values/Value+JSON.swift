@@ -1,0 +1,32 @@
+import Objects
+import Base
+public import JSON
+
+extension Value {
+  /// Converts the value to JSON. Throws for a value that JSON cannot represent.
+  public func json() throws(EvaluationError) -> JSONValue {
+    switch self {
+    case .null, .optional(nil): return .null
+    case .optional(let value?): return try value.json()
+    case .bool(let flag): return .bool(flag)
+    case .int(let number): return .number(number)
+    case .string(let text): return .string(text.text)
+    case .bytes(let bytes): return .string(Base64.encode(bytes))
+    case .duration, .timestamp: return .string(plainText)
+    case .list(let list):
+      return .array(try list.items.map { item throws(EvaluationError) in try item.json() })
+    case .map(let map):
+      let members = try map.entries.map { key, value throws(EvaluationError) in
+        guard case .string(let name) = key else { throw .failed("a map key must be a string") }
+        return JSONObject.Member(name: name.text, value: try value.json())
+      }
+      return .object(JSONObject(members))
+    case .uint(let number):
+      if let json = try? JSONValue(parsing: Bytes("\(number)")) { return json }
+    case .double(let number):
+      if let json = try? JSONValue(parsing: Bytes("\(number)")) { return json }
+    case .type, .opaque: break
+    }
+    throw .failed("cannot convert this \(typeName) to JSON")
+  }
+}
