@@ -122,7 +122,7 @@ let table = [
   Row(
     "Reconcilers", "ControlPlane", .pure,
     [
-      "Base", "JSON", "Objects", "Schemas", "NetworkModel", "ReconcilerKit", "ObjectRules",
+      "Base", "JSON", "HTTP", "Objects", "Schemas", "NetworkModel", "ReconcilerKit", "ObjectRules",
       "Registry",
     ]),
   Row(

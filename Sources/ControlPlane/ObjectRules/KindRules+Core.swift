@@ -22,7 +22,7 @@ extension KindRules {
 
   private static let network: [Kind: KindRules] = [
     .service: KindRules(
-      name: NameSyntax.serviceNameComplaints, defaults: ServiceDefaults.apply,
+      name: NameSyntax.labelComplaints, defaults: ServiceDefaults.apply,
       completion: ServiceDefaults.complete, beforeUpdate: ServiceDefaults.beforeUpdate,
       newStatus: emptyBalancer,
       content: { $0.service($1) }, update: { $0.serviceUpdate($1, replacing: $2) },
@@ -127,6 +127,12 @@ extension KindRules {
     kind("validatingadmissionpolicies"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
       newStatus: emptyStatus, content: { $0.admissionPolicy($1) }),
+    .mutatingAdmissionPolicy: KindRules(
+      countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
+      content: { $0.mutatingPolicy($1) }),
+    .mutatingAdmissionPolicyBinding: KindRules(
+      countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
+      content: { $0.admissionBinding($1, hasActions: false) }),
     kind("validatingadmissionpolicybindings"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
       content: { $0.admissionBinding($1) }),

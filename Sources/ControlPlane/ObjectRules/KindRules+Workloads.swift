@@ -11,6 +11,7 @@ extension KindRules {
     .persistentVolumeClaim: persistentVolumeClaim, .persistentVolume: persistentVolume,
     .storageClass: storageClass, .csiDriver: csiDriver, .csiNode: csiNode,
     .volumeAttachment: volumeAttachment, .csiStorageCapacity: csiStorageCapacity,
+    .volumeAttributesClass: volumeAttributesClass,
   ]
 
   // MARK: - What runs
@@ -104,6 +105,11 @@ extension KindRules {
   private static let storageClass = KindRules(
     defaults: { DefaultRows.storageClass.apply(to: &$0) },
     content: { $0.storageClass($1) }, update: { $0.storageClassUpdate($1, replacing: $2) })
+
+  private static let volumeAttributesClass = KindRules(
+    admission: { Admission.protect(&$0, by: "kubernetes.io/vac-protection") },
+    content: { $0.volumeAttributesClass($1) },
+    update: { $0.volumeAttributesClassUpdate($1, replacing: $2) })
 
   private static let csiDriver = KindRules(
     defaults: { DefaultRows.csiDriver.apply(to: &$0) }, content: { $0.csiDriver($1) })

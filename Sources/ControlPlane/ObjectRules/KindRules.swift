@@ -50,6 +50,7 @@ public struct KindRules: Sendable {
   /// A kind has its row in one of the tables.
   private static let table = own.merging(core) { row, _ in row }.merging(workloads) { row, _ in row
   }
+  .merging(devices) { row, _ in row }
 
   private static let own: [Kind: KindRules] = [
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,

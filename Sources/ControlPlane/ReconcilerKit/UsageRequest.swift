@@ -1,3 +1,4 @@
+public import JSON
 public import Base
 public import Objects
 
@@ -6,6 +7,8 @@ public import Objects
 public struct UsageRequest: Hashable, Sendable {
   public let namespace: String
   public let selector: LabelSelector
+  /// Further API paths to read, for custom and external metrics.
+  public var paths: [String] = []
 
   public init(namespace: String, selector: LabelSelector) {
     self.namespace = namespace
@@ -20,8 +23,9 @@ public struct UsageResponse: Hashable, Sendable {
   public let received: WallTime
 
   public enum Outcome: Hashable, Sendable {
-    /// Pods that do not run, or whose node is silent, are missing.
-    case measured([PodUsage])
+    /// Pods that do not run, or whose node is silent, are missing. `documents` has the response for
+    /// each path, or a Status if the request has failed.
+    case measured([PodUsage], documents: [String: JSONValue] = [:])
     /// The reason is meant for users.
     case failed(reason: String)
   }

@@ -33,30 +33,46 @@ public final class UsageClient {
   private func sendNext() {
     guard let client = idle.last, let (question, completion) = waiting.popFirst() else { return }
     idle.removeLast()
-    let target =
+    let usage =
       "/apis/metrics.k8s.io/v1beta1/namespaces/\(question.namespace)/pods"
       + "?labelSelector=\(PercentEncoding.encoded(question.selector.description))"
-    let request = HTTPClient.Request("GET", target, fields: ["accept": "application/json"])
-    client.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [self] result in
+    fetch(([usage] + question.paths)[...], by: client, into: [:]) { [self] documents in
       idle.append(client)
       sendNext()
-      switch result {
-      case .success(let response): completion(Self.outcome(of: response))
-      case .failure(let error): completion(.failed(reason: "no API server is responding: \(error)"))
+      let list = documents[usage]
+      guard list?["items"]?.array != nil || !question.paths.isEmpty else {
+        return completion(.failed(reason: list?["message"]?.string ?? "the response has no items"))
       }
+      completion(
+        .measured((list?["items"]?.array ?? []).compactMap(PodUsage.init), documents: documents))
     }
   }
 
-  private static func outcome(of response: HTTPResponse) -> UsageResponse.Outcome {
-    let status = "the API server returned status \(response.status.rawValue)"
-    do throws(JSONError) {
-      let json = try JSONValue(parsing: response.body)
-      guard response.status == .ok, let items = json["items"]?.array else {
-        return .failed(reason: json["message"]?.string ?? status)
-      }
-      return .measured(items.compactMap(PodUsage.init))
-    } catch {
-      return .failed(reason: "\(status) and invalid JSON: \(error)")
+  private func fetch(
+    _ paths: ArraySlice<String>, by client: HTTPClient, into documents: [String: JSONValue],
+    completion: @escaping ([String: JSONValue]) -> Void
+  ) {
+    guard let path = paths.first else { return completion(documents) }
+    let request = HTTPClient.Request("GET", path, fields: ["accept": "application/json"])
+    client.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [self] result in
+      fetch(
+        paths.dropFirst(), by: client,
+        into: documents.merging([path: Self.document(result)]) { $1 }, completion: completion)
+    }
+  }
+
+  /// Returns the response's body, or an object whose `message` says why there is none.
+  private static func document(_ result: HTTPClient.Outcome) -> JSONValue {
+    switch result {
+    case .failure(let error): return ["message": .string("no API server is responding: \(error)")]
+    case .success(let response):
+      let json = try? JSONValue(parsing: response.body)
+      if response.status == .ok, let json { return json }
+      let status = "the API server returned status \(response.status.rawValue)"
+      return [
+        "message": json?["message"] ?? json?["error"]
+          ?? .string(status + (json == nil ? " and invalid JSON" : ""))
+      ]
     }
   }
 }

@@ -16,8 +16,8 @@ extension ObjectRegistry {
     var options = JSONObject()
   }
 
-  /// Lets the mutating webhooks change the object. See `AdmissionChain.mutate` for the two edits.
-  /// Returns whether they have changed it.
+  /// Lets the mutating policies and webhooks change the object. See `AdmissionChain.mutate` for the
+  /// two edits. Returns whether they have changed it.
   @discardableResult
   func mutate(
     _ object: inout JSONObject, _ attempt: Attempt, in view: ClusterView,
@@ -25,7 +25,7 @@ extension ObjectRegistry {
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
     // Patches rely on the members that Go always writes, such as an empty `status`.
-    guard !view.admission.mutating.isEmpty,
+    guard view.admission.mutates,
       var chain = chain(attempt, object.inWrittenForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object

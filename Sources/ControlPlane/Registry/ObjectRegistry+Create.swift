@@ -14,7 +14,7 @@ extension ObjectRegistry {
   ) throws(Rejection) {
     let attempt = Attempt(operation: .create, kind: kind)
     let admission = context.admission
-    let isReplicable = kind == .pod && view.admission.mutating.isEmpty
+    let isReplicable = kind == .pod && !view.admission.mutates
     var object: JSONObject
     if isReplicable, let replica = context.lastPod?.replica(for: json) {
       object = replica

@@ -203,6 +203,11 @@ extension ObjectRegistry {
     }
     var object = pod.json
     object.edit("spec") { $0["nodeName"] = .string(node) }
+    let labels = view[ObjectKey(.node, name: node)]?.meta.labels ?? [:]
+    for name in ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"] {
+      guard let value = labels[name] else { continue }
+      object.edit("metadata") { $0.edit("labels") { $0[name] = .string(value) } }
+    }
     object.edit("status") { status in
       var conditions = status["conditions"]?.array ?? []
       conditions.removeAll { $0["type"]?.string == "PodScheduled" }

@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 3, summary: "Prometheus-compatible metrics and alerts",
+    name: "monitoring", version: 4, summary: "Prometheus-compatible metrics and alerts",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",
@@ -115,7 +115,18 @@ private struct MonitoringBundle {
     ]
     let reader = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    return RBAC.rights(of: "monitoring", rules) + [reader.object(["rules": [reading]])]
+    let group: JSONValue = "rbac.authorization.k8s.io"
+    let autoscaler = ObjectAddress(
+      "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: "autoscaler")
+    return RBAC.rights(of: "monitoring", rules) + [
+      reader.object(["rules": [reading]]),
+      autoscaler.object([
+        "roleRef": ["apiGroup": group, "kind": "Role", "name": "metrics-reader"],
+        "subjects": [
+          ["apiGroup": group, "kind": "User", "name": "system:kube-controller-manager"]
+        ],
+      ]),
+    ]
   }
 
   private var rules: JSONValue {

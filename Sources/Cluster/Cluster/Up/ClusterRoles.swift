@@ -31,7 +31,7 @@ enum ClusterRoles {
     ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
       + elections(ReconcilerTable.controllerManager()))
 
-  /// Binds and preempts pods, chooses their volumes and charges their budgets; all else it reads.
+  /// Binds and preempts pods, chooses their volumes and devices, and charges their budgets; all else it reads.
   /// Further schedulers stand in elections that begin with `scheduler-`.
   private static let scheduler = role(
     "scheduler",
@@ -42,7 +42,10 @@ enum ClusterRoles {
       prefix("/registry/poddisruptionbudgets/", .readWrite),
       prefix("/election/scheduler-", .readWrite),
     ]
-      + ["csidrivers", "csinodes", "csistoragecapacities"].map { prefix("/registry/\($0)/", .read) }
+      + [prefix("/registry/resourceclaims/", .readWrite)]
+      + ["csidrivers", "csinodes", "csistoragecapacities", "deviceclasses", "resourceslices"].map {
+        prefix("/registry/\($0)/", .read)
+      }
       + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
         prefix("\($0.prefix)", .read)
       }

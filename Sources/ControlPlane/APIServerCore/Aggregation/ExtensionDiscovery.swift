@@ -116,7 +116,7 @@ enum ExtensionDiscovery {
 
   private static func addAggregated(_ apis: [ExtensionAPI], to group: inout JSONObject) {
     group["metadata"] = apis.first.map {
-      ["name": .string($0.spec.name.group), "creationTimestamp": nil]
+      ["name": .string($0.spec.name.group)]
     }
     group["versions"] = .array(
       versions(of: group, apis) { api in

@@ -13,7 +13,7 @@ struct NodeAuthorizer {
   let node: String
   let view: ClusterView
 
-  /// Rules that are the same forevery node.
+  /// Rules that are the same for every node.
   private static let rules = [
     PolicyRule(
       verbs: ["create"], groups: ["authentication.k8s.io"], resources: ["tokenreviews"]),
@@ -64,6 +64,9 @@ struct NodeAuthorizer {
       return relation(asked)
     case ("coordination.k8s.io", "leases"), ("storage.k8s.io", "csinodes"):
       return refusal(ofOwn: verb, asked)
+    case ("resource.k8s.io", "resourceslices"):
+      let isOwn = verb == "deletecollection" && selectedNode(selector, of: .resourceSlice) == node
+      return isOwn ? nil : "can only delete the collection of its own ResourceSlices"
     case ("", "nodes"): return refusal(ofNode: verb, asked)
     case ("", "pods"): return refusal(ofPod: verb, asked, selector: selector)
     default: return Self.rules.contains { $0.allows(attributes) } ? nil : ""
@@ -126,9 +129,9 @@ struct NodeAuthorizer {
     }
   }
 
-  private func selectedNode(_ selector: String?) -> String? {
+  private func selectedNode(_ selector: String?, of kind: Kind = .pod) -> String? {
     guard let selector else { return nil }
-    return try? FieldSelector(parsing: selector, of: .pod).required("spec.nodeName", of: .pod)
+    return try? FieldSelector(parsing: selector, of: kind).required("spec.nodeName", of: kind)
   }
 
   // MARK: - What the node's pods use
@@ -218,7 +221,7 @@ enum VolumeSecrets {
 }
 
 extension UserInfo {
-  /// The node that the user speaks for (auth/nodeidentifier); nil foreverybody else.
+  /// The node that the user speaks for (auth/nodeidentifier); nil for everybody else.
   var node: String? {
     guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
       return nil

@@ -178,7 +178,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
     let items = groups.map { group -> JSONValue in
       [
         "metadata": group.name.isEmpty
-          ? ["creationTimestamp": nil] : ["name": .string(group.name), "creationTimestamp": nil],
+          ? [:] : ["name": .string(group.name)],
         "versions": .array(group.versions.map(Self.version)),
       ]
     }

@@ -1,3 +1,4 @@
+import Objects
 import Base
 import HTTP
 import JSON
@@ -38,7 +39,8 @@ enum Documents {
   /// The Kubernetes API that is spoken; what Keelson's own version is, is build metadata to clients
   /// (semver §10). Nothing of the build's host or time is told.
   private static let version: JSONValue = [
-    "major": "1", "minor": "33", "gitVersion": .string("v1.33.0+keelson-\(ProductVersion.text)"),
+    "major": "1", "minor": .string("\(KubernetesVersion.minor)"),
+    "gitVersion": .string(KubernetesVersion.full),
     "gitCommit": "", "gitTreeState": "clean", "buildDate": "1970-01-01T00:00:00Z",
     "goVersion": "", "compiler": "swift", "platform": .string(platform),
   ]

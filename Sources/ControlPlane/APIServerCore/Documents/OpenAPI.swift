@@ -75,7 +75,7 @@ enum OpenAPI {
     var buffer = ByteBuffer()
     buffer.write(
       """
-      {"openapi":"3.0.0","info":{"title":"Kubernetes","version":"v1.33"},"paths":
+      {"openapi":"3.0.0","info":{"title":"Kubernetes","version":"v\(KubernetesVersion.short)"},"paths":
       """)
     JSONValue.object(paths.paths).write(into: &buffer)
     buffer.write(",\"components\":{\"schemas\":{")

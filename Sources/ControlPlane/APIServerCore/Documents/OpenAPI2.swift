@@ -46,7 +46,7 @@ enum OpenAPI2 {
   }
 
   private static func document(_ parts: [OpenAPIPart], _ form: OpenAPIPart.Form) -> Bytes {
-    OpenAPIPart.document(parts, form, title: "Kubernetes", version: "v1.33")
+    OpenAPIPart.document(parts, form, title: "Kubernetes", version: "v\(KubernetesVersion.short)")
   }
 
   private static let json = builtIn(.v2)

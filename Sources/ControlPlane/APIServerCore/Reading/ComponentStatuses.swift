@@ -89,7 +89,7 @@ extension ComponentStatuses.Component {
       "message": .string(trouble ?? "ok"),
     ]
     let json = JSONObject([
-      .init(name: "metadata", value: ["name": .string(name), "creationTimestamp": nil]),
+      .init(name: "metadata", value: ["name": .string(name)]),
       .init(name: "conditions", value: [condition]),
     ])
     return StoredObject(

@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// The fields of a kind that a field selector may name, beside the name and the namespace
-/// (Kubernetes 1.33, registry strategies' ToSelectableFields and the versions' field labels).
+/// (Kubernetes' registry strategies' ToSelectableFields and the versions' field labels).
 struct SelectableFields: Sendable {
   struct Field: Hashable, Sendable {
     /// As selectors name it: `spec.nodeName`.
@@ -69,6 +69,9 @@ struct SelectableFields: Sendable {
       Field("status.successful", at: "status.succeeded", absent: "0")
     ]),
     "certificatesigningrequests": SelectableFields(fields: [Field("spec.signerName")]),
+    "resourceslices": SelectableFields(fields: [
+      Field("spec.nodeName"), Field("spec.driver"), Field("spec.pool.name"),
+    ]),
     "events": SelectableFields(
       fields: ["kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath"]
         .map { Field("involvedObject.\($0)", aliases: ["regarding.\($0)"]) } + [

@@ -67,7 +67,9 @@ public enum WriteWarnings {
   }
 
   private static func content(of object: JSONObject, _ kind: Kind) -> [String] {
-    guard let path = podSpecPath(kind) else { return ownContent(of: object, kind) }
+    guard let path = podSpecPath(kind) else {
+      return ownContent(of: object, kind) + UnsupportedFields.warnings(in: object, of: kind)
+    }
     var template: JSONValue? = .object(object)
     for name in path.dropLast() { template = template?[name] }
     guard let spec = template?["spec"]?.object else { return [] }
@@ -79,6 +81,7 @@ public enum WriteWarnings {
       }
     }
     return pod.before + AddressWarnings.pod(spec, at: place) + containers + pod.behind
+      + UnsupportedFields.warnings(inPod: spec, at: place)
   }
 
   // MARK: - Other kinds
@@ -86,7 +89,13 @@ public enum WriteWarnings {
   private static func ownContent(of object: JSONObject, _ kind: Kind) -> [String] {
     let annotations = object["metadata"]?["annotations"]
     switch kind.folder {
-    case "services": return AddressWarnings.service(object["spec"])
+    case "services":
+      let hints = ["topology-mode", "topology-aware-hints"].map { "service.kubernetes.io/\($0)" }
+        .filter { annotations?[$0]?.string?.lowercased() == "auto" }
+      return AddressWarnings.service(object["spec"])
+        + hints.map {
+          "metadata.annotations[\($0)]: not supported by Keelson; use spec.trafficDistribution"
+        }
     case "networkpolicies": return AddressWarnings.networkPolicy(object["spec"])
     case "ingresses":
       let name = "kubernetes.io/ingress.class"

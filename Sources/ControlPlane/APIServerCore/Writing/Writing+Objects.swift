@@ -174,7 +174,8 @@ enum UpdateRules {
 
   private static let conditional: Set<String> = [
     "apiservices", "csidrivers", "csinodes", "csistoragecapacities", "customresourcedefinitions",
-    "flowschemas", "leases", "mutatingwebhookconfigurations", "poddisruptionbudgets",
+    "flowschemas", "leases", "mutatingadmissionpolicies", "mutatingadmissionpolicybindings",
+    "mutatingwebhookconfigurations", "poddisruptionbudgets",
     "prioritylevelconfigurations", "runtimeclasses", "validatingadmissionpolicies",
     "validatingadmissionpolicybindings", "validatingwebhookconfigurations", "volumeattachments",
   ]

@@ -1,4 +1,4 @@
-/// The defaults of Kubernetes 1.33, as data. What depends on other fields is code: `PodDefaults`.
+/// The constant defaults. `PodDefaults` has those that depend on other fields.
 enum DefaultRows {
   /// Of a PodSpec, in pods and in templates.
   static let podSpec = DefaultsTree(
@@ -28,7 +28,6 @@ enum DefaultRows {
     volumes[].scaleIO.storageMode = "ThinProvisioned"
     volumes[].scaleIO.fsType = "xfs"
     volumes[].ephemeral.volumeClaimTemplate.metadata = {}
-    volumes[].ephemeral.volumeClaimTemplate.metadata.creationTimestamp = null
     volumes[].ephemeral.volumeClaimTemplate.spec.volumeMode = "Filesystem"
 
     """ + ["containers", "initContainers", "ephemeralContainers"].map(container).joined())
@@ -48,6 +47,7 @@ enum DefaultRows {
       "terminationMessagePolicy = \"File\"", "ports[].protocol = \"TCP\"",
       "env[].valueFrom.fieldRef.apiVersion = \"v1\"",
       "env[].valueFrom.resourceFieldRef.divisor = \"0\"",
+      "env[].valueFrom.fileKeyRef.optional = false",
     ]
     for field in handlers + probes {
       rows.append("\(field).httpGet.path = \"/\"")
@@ -69,7 +69,6 @@ enum DefaultRows {
     spec.replicas = 1
     spec.template = {}
     spec.template.metadata = {}
-    spec.template.metadata.creationTimestamp = null
     spec.template.spec = {}
     spec.strategy = {}
     spec.strategy.type = "RollingUpdate"
@@ -91,7 +90,6 @@ enum DefaultRows {
     spec.replicas = 1
     spec.template = {}
     spec.template.metadata = {}
-    spec.template.metadata.creationTimestamp = null
     spec.template.spec = {}
     """)
 

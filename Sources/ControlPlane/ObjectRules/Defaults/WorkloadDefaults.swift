@@ -7,7 +7,6 @@ extension DefaultRows {
   private static let template = """
     spec.template = {}
     spec.template.metadata = {}
-    spec.template.metadata.creationTimestamp = null
     spec.template.spec = {}
 
     """
@@ -38,7 +37,6 @@ extension DefaultRows {
       spec.volumeClaimTemplates[].kind = "PersistentVolumeClaim"
       spec.volumeClaimTemplates[].apiVersion = "v1"
       spec.volumeClaimTemplates[].metadata = {}
-      spec.volumeClaimTemplates[].metadata.creationTimestamp = null
       spec.volumeClaimTemplates[].spec = {}
       spec.volumeClaimTemplates[].spec.volumeMode = "Filesystem"
       spec.volumeClaimTemplates[].status = {}
@@ -56,7 +54,6 @@ extension DefaultRows {
     spec = {}
     spec.replicas = 1
     spec.template.metadata = {}
-    spec.template.metadata.creationTimestamp = null
     spec.template.spec = {}
     """)
 
@@ -64,7 +61,6 @@ extension DefaultRows {
     """
     template = {}
     template.metadata = {}
-    template.metadata.creationTimestamp = null
     template.spec = {}
     """)
 
@@ -83,11 +79,9 @@ extension DefaultRows {
     spec.suspend = false
     spec.jobTemplate = {}
     spec.jobTemplate.metadata = {}
-    spec.jobTemplate.metadata.creationTimestamp = null
     spec.jobTemplate.spec = {}
     spec.jobTemplate.spec.template = {}
     spec.jobTemplate.spec.template.metadata = {}
-    spec.jobTemplate.spec.template.metadata.creationTimestamp = null
     spec.jobTemplate.spec.template.spec = {}
     spec.jobTemplate.spec.podFailurePolicy.rules[].onPodConditions[].status = "True"
     spec.successfulJobsHistoryLimit = 3

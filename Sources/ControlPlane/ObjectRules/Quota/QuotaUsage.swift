@@ -26,6 +26,7 @@ enum QuotaUsage {
     case .pod: addPod(object, to: &sums)
     case .service: addService(object, to: &sums)
     case .persistentVolumeClaim: addClaim(object, to: &sums)
+    case .resourceClaim: addDevices(object, to: &sums)
     default: break
     }
     return sums
@@ -76,6 +77,24 @@ enum QuotaUsage {
     }
   }
 
+  private static let devicesSuffix = ".deviceclass.resource.k8s.io/devices"
+
+  /// Counts the most devices of each class that the claim can get.
+  private static func addDevices(_ object: JSONObject, to sums: inout ResourceSums) {
+    for request in ResourceV1.ResourceClaim(object).spec.devices.requests {
+      var most = ResourceSums()
+      for option in request.firstAvailable
+        + [request.exactly].compactMap({ $0.map { ResourceV1.DeviceSubRequest($0.json) } })
+      {
+        var one = ResourceSums()
+        one[option.deviceClassName + devicesSuffix] = Quantity(
+          option.allocationMode == "All" ? 32 : option.count)
+        most.raise(to: one)
+      }
+      sums.add(most)
+    }
+  }
+
   // MARK: - Which names concern a kind
 
   private static let podNames: Set<String> = [
@@ -92,6 +111,7 @@ enum QuotaUsage {
       guard name.hasPrefix("requests.") else { return false }
       let resource = String(name.dropFirst("requests.".count))
       return ResourceNames.isHugePages(resource) || !ResourceNames.isNative(resource)
+    case .resourceClaim: return name.hasSuffix(devicesSuffix)
     case .service:
       return ["services", "services.nodeports", "services.loadbalancers"].contains(name)
     case .persistentVolumeClaim:

@@ -122,9 +122,21 @@ extension Validator {
   private mutating func jobTemplateUpdate(_ object: JSONObject, _ old: JSONObject) {
     var template = object["spec"]?["template"]?.object ?? JSONObject()
     let before = old["spec"]?["template"]?.object ?? JSONObject()
-    let isWaiting =
-      old["spec"]?["suspend"]?.bool == true && old["status"]?["startTime"]?.string == nil
-    if isWaiting {
+    let status = BatchV1.Job(old).status
+    let isStopped =
+      status.startTime == nil || status.conditions.isTrue("Suspended") && status.active == 0
+    if old["spec"]?["suspend"]?.bool == true, isStopped {
+      for list in ["containers", "initContainers"] {
+        guard let new = template["spec"]?[list]?.array, let former = before["spec"]?[list]?.array,
+          new.count == former.count
+        else { continue }
+        let containers = zip(new, former).map { new, former in
+          var container = CoreV1.Container(value: new)
+          container.resources = CoreV1.Container(value: former).resources
+          return container.value
+        }
+        template.edit("spec") { $0[list] = .array(containers) }
+      }
       for field in ["labels", "annotations"] {
         template.edit("metadata") { $0[field] = before["metadata"]?[field] }
       }

@@ -14,9 +14,7 @@ extension Validator {
       if !names.insert(name).inserted { validator.duplicate("name", name) }
       validator.lifecycle(of: container)
       validator.probes(of: container)
-      if container["restartPolicy"]?.string != nil {
-        validator.forbidden("restartPolicy", "may not be set for non-init containers")
-      }
+      validator.restartRules(of: container, isSidecar: false)
       validator.hostPorts(of: container, seen: &hostPorts)
     }
     initContainers(of: spec, volumes: volumes, names: &names)
@@ -32,9 +30,7 @@ extension Validator {
       let name = container["name"]?.string ?? ""
       if !name.isEmpty, !seen.insert(name).inserted { validator.duplicate("name", name) }
       let policy = container["restartPolicy"]?.string
-      if let policy, policy != "Always" {
-        validator.unsupported("restartPolicy", policy, ["Always"])
-      }
+      validator.restartRules(of: container, isSidecar: policy == "Always")
       if policy == "Always" {
         validator.lifecycle(of: container)
         validator.probes(of: container)
@@ -49,17 +45,36 @@ extension Validator {
     names = seen
   }
 
+  private mutating func restartRules(of container: JSONObject, isSidecar: Bool) {
+    oneOf(["Always", "Never", "OnFailure"], "restartPolicy", of: container)
+    guard container["restartPolicyRules"] != nil else { return }
+    if container["restartPolicy"] == nil {
+      required("restartPolicy", "must be specified together with restartPolicyRules")
+    }
+    if container["restartPolicyRules"]?.array?.count ?? 0 > 20 {
+      report(.tooLong, "restartPolicyRules", "may not have more than 20 rules")
+    }
+    each("restartPolicyRules", of: container) { validator, json, _ in
+      let rule = CoreV1.ContainerRestartRule(json)
+      let actions = (isSidecar ? [] : ["Restart"]) + ["RestartAllContainers"]
+      if !actions.contains(rule.action) { validator.unsupported("action", rule.action, actions) }
+      guard let codes = rule.exitCodes else { return validator.required("exitCodes") }
+      if codes.operator != "In", codes.operator != "NotIn" {
+        validator.unsupported("exitCodes.operator", codes.operator, ["In", "NotIn"])
+      }
+      if codes.values.count > 255 {
+        validator.report(.tooLong, "exitCodes.values", "may not have more than 255 values")
+      }
+    }
+  }
+
   mutating func container(_ container: JSONObject, volumes: PodVolumes) {
     let name = container["name"]?.string ?? ""
-    if name.isEmpty {
-      required("name")
-    } else {
-      invalid("name", name, NameSyntax.labelComplaints(name))
-    }
+    requiredLabel(name)
     if (container["image"]?.string ?? "").isEmpty { required("image") }
     oneOf(["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container)
     ports(of: container)
-    environment(of: container)
+    environment(of: container, volumes: volumes)
     mounts(of: container, volumes: volumes)
     devices(of: container, volumes: volumes)
     requiredOneOf(["Always", "IfNotPresent", "Never"], "imagePullPolicy", of: container)
@@ -117,9 +132,11 @@ extension Validator {
     "metadata.annotations", "metadata.labels", "spec.restartPolicy", "spec.schedulerName",
     "status.phase",
   ])
-  private static let sources = ["fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef"]
+  private static let sources = [
+    "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef",
+  ]
 
-  private mutating func environment(of container: JSONObject) {
+  private mutating func environment(of container: JSONObject, volumes: PodVolumes) {
     each("env", of: container) { validator, variable, _ in
       let name = variable["name"]?.string ?? ""
       if name.isEmpty {
@@ -127,7 +144,7 @@ extension Validator {
       } else {
         validator.invalid("name", name, NameSyntax.environmentNameComplaints(name))
       }
-      validator.valueFrom(of: variable)
+      validator.valueFrom(of: variable, volumes: volumes)
     }
     each("envFrom", of: container) { validator, source, _ in
       if let prefix = source["prefix"]?.string, !prefix.isEmpty {
@@ -148,7 +165,7 @@ extension Validator {
     }
   }
 
-  private mutating func valueFrom(of variable: JSONObject) {
+  private mutating func valueFrom(of variable: JSONObject, volumes: PodVolumes) {
     guard let source = variable["valueFrom"]?.object else { return }
     within("valueFrom") { validator in
       validator.ifObject("fieldRef", of: source) { $0.fieldReference($1) }
@@ -164,18 +181,32 @@ extension Validator {
           }
         }
       }
+      validator.ifObject("fileKeyRef", of: source) { $0.fileReference($1, volumes: volumes) }
       let count = Self.sources.count { source[$0]?.object != nil }
       if count == 0 {
         validator.invalid(
           nil, "",
-          "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or "
-            + "`secretKeyRef`")
+          "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, "
+            + "`secretKeyRef` or `fileKeyRef`")
       } else if !(variable["value"]?.string ?? "").isEmpty {
         validator.invalid(nil, "", "may not be specified when `value` is not empty")
       } else if count > 1 {
         validator.invalid(nil, "", "may not have more than one field specified at a time")
       }
     }
+  }
+
+  private mutating func fileReference(_ json: JSONObject, volumes: PodVolumes) {
+    let reference = CoreV1.FileKeySelector(json)
+    requiredTexts(["key", "volumeName", "path"], of: json)
+    noBacksteps("path", reference.path)
+    guard !reference.volumeName.isEmpty, !volumes.emptyDirs.contains(reference.volumeName) else {
+      return
+    }
+    guard volumes.names.contains(reference.volumeName) else {
+      return report(.notFound, "volumeName", value: GoText.quoted(reference.volumeName))
+    }
+    invalid("volumeName", reference.volumeName, "must be an emptyDir volume")
   }
 
   private mutating func referencedName(of reference: JSONObject) {

@@ -8,6 +8,8 @@ struct PodVolumes {
   /// Those that may be block devices.
   private(set) var devices: Set<String> = []
 
+  private(set) var emptyDirs: Set<String> = []
+
   init() {}
 
   init(of spec: JSONObject) {
@@ -20,6 +22,7 @@ struct PodVolumes {
     if volume["persistentVolumeClaim"]?.object != nil || volume["ephemeral"]?.object != nil {
       devices.insert(name)
     }
+    if volume["emptyDir"]?.object != nil { emptyDirs.insert(name) }
     return names.insert(name).inserted
   }
 }

@@ -94,7 +94,7 @@ extension Validator {
     if name.isEmpty {
       required("service.name")
     } else {
-      invalid("service.name", name, NameSyntax.serviceNameComplaints(name))
+      invalid("service.name", name, NameSyntax.labelComplaints(name))
     }
     let portName = service["port"]?["name"]?.string ?? ""
     let number = service["port"]?["number"]?.int64 ?? 0

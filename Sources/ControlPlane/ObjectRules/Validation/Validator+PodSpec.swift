@@ -26,6 +26,8 @@ extension Validator {
     schedulingGates(of: spec)
     topologySpread(spec)
     podNames(of: spec)
+    hostnameOverride(of: spec)
+    resourceClaims(of: spec)
     if let deadline = spec["activeDeadlineSeconds"]?.int64,
       !(1...Int64(Int32.max)).contains(deadline)
     {
@@ -58,6 +60,16 @@ extension Validator {
       guard let name = spec[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.labelComplaints(name))
     }
+  }
+
+  private mutating func hostnameOverride(of spec: JSONObject) {
+    let field = "hostnameOverride"
+    guard let name = spec[field]?.string else { return }
+    for other in ["setHostnameAsFQDN", "hostNetwork"] where spec[other] == true {
+      forbidden(field, "may not be specified when \(other) is true")
+    }
+    if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
+    invalid(field, name, NameSyntax.subdomainComplaints(name))
   }
 
   private mutating func dnsConfig(of spec: JSONObject) {

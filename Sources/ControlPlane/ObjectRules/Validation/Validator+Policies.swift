@@ -3,7 +3,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// ValidatingAdmissionPolicies and their bindings (apis/admissionregistration/validation).
+/// Admission policies and their bindings (apis/admissionregistration/validation).
 extension Validator {
   /// Kubernetes has these limits.
   private enum Bounds {
@@ -16,21 +16,7 @@ extension Validator {
     let spec = object["spec"]?.object ?? JSONObject()
     let policy = Policy(object)
     within("spec") { validator in
-      validator.oneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
-      validator.ifObject("paramKind", of: spec) { validator, kind in
-        for field in ["apiVersion", "kind"] where (kind[field]?.string ?? "").isEmpty {
-          validator.required(field)
-        }
-      }
-      if spec["matchConstraints"]?.object == nil { validator.required("matchConstraints") }
-      validator.ifObject("matchConstraints", of: spec) { validator, constraints in
-        validator.matchResources(constraints)
-        if (constraints["resourceRules"]?.array ?? []).isEmpty {
-          validator.required("resourceRules")
-        }
-      }
-      validator.matchConditions(policy.conditions)
-      validator.each("variables", of: spec) { $0.variable(policy.variables[$2]) }
+      validator.sharedFields(of: policy, spec)
       if policy.validations.isEmpty, policy.auditAnnotations.isEmpty {
         for field in ["validations", "auditAnnotations"] {
           validator.required(
@@ -40,6 +26,51 @@ extension Validator {
       validator.each("validations", of: spec) { $0.validation($1, policy.validations[$2]) }
       validator.auditAnnotations(of: policy, spec)
     }
+  }
+
+  mutating func mutatingPolicy(_ object: JSONObject) {
+    let spec = object["spec"]?.object ?? JSONObject()
+    let policy = Policy(object)
+    within("spec") { validator in
+      validator.sharedFields(of: policy, spec)
+      if policy.mutations.isEmpty { validator.required("mutations", "must have at least one item") }
+      validator.each("mutations", of: spec) { $0.mutation($1, policy.mutations[$2]) }
+      validator.requiredOneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: spec)
+      validator.ifObject("matchConstraints", of: spec) { $0.noDeletions(in: $1) }
+    }
+  }
+
+  private mutating func noDeletions(in resources: JSONObject) {
+    each("resourceRules", of: resources) { validator, rule, _ in
+      validator.eachText("operations", of: rule) {
+        if $1 == "DELETE" { $0.unsupported(nil, $1, ["*", "CONNECT", "CREATE", "UPDATE"]) }
+      }
+    }
+  }
+
+  private mutating func mutation(_ json: JSONObject, _ mutation: PolicyMutation) {
+    let fields = ["ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"]
+    requiredOneOf(fields.keys.sorted(), "patchType", of: json)
+    guard let type = json["patchType"]?.string, let field = fields[type] else { return }
+    if json[field] == nil { required(field, "must be specified when patchType is \(type)") }
+    ifObject(field, of: json) { validator, _ in
+      validator.expression("expression", mutation.expression)
+    }
+    for other in fields.values where other != field && json[other] != nil {
+      invalid(other, "{...}", "must not be specified when patchType is \(type)")
+    }
+  }
+
+  private mutating func sharedFields(of policy: Policy, _ spec: JSONObject) {
+    oneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
+    ifObject("paramKind", of: spec) { $0.requiredTexts(["apiVersion", "kind"], of: $1) }
+    if spec["matchConstraints"]?.object == nil { required("matchConstraints") }
+    ifObject("matchConstraints", of: spec) { validator, constraints in
+      validator.matchResources(constraints)
+      if (constraints["resourceRules"]?.array ?? []).isEmpty { validator.required("resourceRules") }
+    }
+    matchConditions(policy.conditions)
+    each("variables", of: spec) { $0.variable(policy.variables[$2]) }
   }
 
   mutating func matchConditions(_ conditions: MatchConditions) {
@@ -72,9 +103,7 @@ extension Validator {
     let name = variable.name
     if name.isEmpty {
       required("name", "name is not specified")
-    } else if name.first?.isNumber == true
-      || !name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") })
-    {
+    } else if !Self.isIdentifier(name) {
       invalid("name", name, "name is not a valid CEL identifier")
     }
     expression("expression", variable.expression)
@@ -124,20 +153,17 @@ extension Validator {
     }
   }
 
-  private mutating func atMost(_ limit: Int, _ count: Int) {
-    if count > limit { report(.tooMany, value: String(count), "must have at most \(limit) items") }
-  }
-
   // MARK: - Bindings
 
-  mutating func admissionBinding(_ object: JSONObject) {
+  mutating func admissionBinding(_ object: JSONObject, hasActions: Bool = true) {
     let spec = object["spec"]?.object ?? JSONObject()
     within("spec") { validator in
       if (spec["policyName"]?.string ?? "").isEmpty { validator.required("policyName") }
       validator.subdomain("policyName", of: spec)
       validator.ifObject("paramRef", of: spec) { $0.paramReference($1) }
       validator.ifObject("matchResources", of: spec) { $0.matchResources($1) }
-      validator.validationActions(of: spec)
+      guard !hasActions else { return validator.validationActions(of: spec) }
+      validator.ifObject("matchResources", of: spec) { $0.noDeletions(in: $1) }
     }
   }
 

@@ -59,7 +59,7 @@ extension Validator {
     if !(1...100).contains(weight) { invalid("weight", weight, "must be in the range 1-100") }
   }
 
-  private mutating func nodeSelector(_ selector: JSONObject) {
+  mutating func nodeSelector(_ selector: JSONObject) {
     if (selector["nodeSelectorTerms"]?.array ?? []).isEmpty {
       required("nodeSelectorTerms", "must have at least one node selector term")
     }

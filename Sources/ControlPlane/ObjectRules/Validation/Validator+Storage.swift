@@ -184,7 +184,7 @@ extension Validator {
     }
   }
 
-  mutating func driverName(_ field: String, _ name: String) {
+  mutating func driverName(_ field: String?, _ name: String) {
     if name.isEmpty { required(field) }
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
@@ -237,6 +237,19 @@ extension Validator {
     if object["volumeBindingMode"] != old["volumeBindingMode"] {
       invalid(
         "volumeBindingMode", object["volumeBindingMode"]?.string ?? "", "field is immutable")
+    }
+  }
+
+  mutating func volumeAttributesClass(_ object: JSONObject) {
+    driverName("driverName", object["driverName"]?.string ?? "")
+    if object["parameters"]?.object?.isEmpty != false {
+      required("parameters", "must have at least one entry")
+    }
+  }
+
+  mutating func volumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    for field in ["driverName", "parameters"] where object[field] != old[field] {
+      forbidden(field, "updates to \(field) are forbidden.")
     }
   }
 

@@ -7,21 +7,22 @@ public struct AdmissionRules: Sendable {
   /// They are in the order in which they are called: by their configurations' names.
   public private(set) var mutating: [Webhook] = []
   public private(set) var validating: [Webhook] = []
-  /// Only policies with a binding are here. Policies and bindings are in the order of their names.
-  public private(set) var bound: [(policy: Policy, bindings: [PolicyBinding])] = []
-  private var policies: [String: Policy] = [:]
-  private var bindings: [String: PolicyBinding] = [:]
+  public private(set) var validatingPolicies = BoundPolicies()
+  public private(set) var mutatingPolicies = BoundPolicies()
 
   /// These kinds configure admission. Their own objects are never shown to a webhook or a policy,
   /// so that a dead webhook can be removed.
   public static let kinds: [Kind] = [
     .mutatingWebhookConfiguration, .validatingAdmissionPolicy, .validatingAdmissionPolicyBinding,
-    .validatingWebhookConfiguration,
+    .validatingWebhookConfiguration, .mutatingAdmissionPolicy, .mutatingAdmissionPolicyBinding,
   ]
 
   public init() {}
 
-  public var isEmpty: Bool { mutating.isEmpty && validating.isEmpty && bound.isEmpty }
+  public var isEmpty: Bool { !mutates && validating.isEmpty && validatingPolicies.bound.isEmpty }
+
+  /// Whether any webhook or policy can change objects.
+  public var mutates: Bool { !mutating.isEmpty || !mutatingPolicies.bound.isEmpty }
 
   public static func isConfiguration(_ kind: Kind) -> Bool {
     kind.group == "admissionregistration.k8s.io" && kinds.contains(kind)
@@ -34,12 +35,10 @@ public struct AdmissionRules: Sendable {
     switch key.kind {
     case .mutatingWebhookConfiguration: Self.replace(key.name, by: json, in: &mutating, true)
     case .validatingWebhookConfiguration: Self.replace(key.name, by: json, in: &validating, false)
-    case .validatingAdmissionPolicy:
-      policies[key.name] = json.map { Policy($0) }
-      bind()
-    default:
-      bindings[key.name] = json.map(PolicyBinding.init)
-      bind()
+    case .validatingAdmissionPolicy: validatingPolicies.set(policy: key.name, to: json)
+    case .mutatingAdmissionPolicy: mutatingPolicies.set(policy: key.name, to: json)
+    case .mutatingAdmissionPolicyBinding: mutatingPolicies.set(binding: key.name, to: json)
+    default: validatingPolicies.set(binding: key.name, to: json)
     }
   }
 
@@ -54,6 +53,25 @@ public struct AdmissionRules: Sendable {
     webhooks.insert(contentsOf: new, at: place)
   }
 
+}
+
+/// The policies of one kind, and their bindings.
+public struct BoundPolicies: Sendable {
+  /// The policies that have a binding. Policies and bindings are in the order of their names.
+  public private(set) var bound: [(policy: Policy, bindings: [PolicyBinding])] = []
+  private var policies: [String: Policy] = [:]
+  private var bindings: [String: PolicyBinding] = [:]
+
+  fileprivate mutating func set(policy name: String, to json: JSONObject?) {
+    policies[name] = json.map { Policy($0) }
+    bind()
+  }
+
+  fileprivate mutating func set(binding name: String, to json: JSONObject?) {
+    bindings[name] = json.map(PolicyBinding.init)
+    bind()
+  }
+
   private mutating func bind() {
     let byPolicy = Dictionary(
       grouping: bindings.keys.sorted().compactMap { bindings[$0] }, by: \.policyName)
@@ -66,6 +84,8 @@ public struct AdmissionRules: Sendable {
 extension Kind {
   public static let mutatingWebhookConfiguration = admission("mutatingwebhookconfigurations")
   public static let validatingWebhookConfiguration = admission("validatingwebhookconfigurations")
+  public static let mutatingAdmissionPolicy = admission("mutatingadmissionpolicies")
+  public static let mutatingAdmissionPolicyBinding = admission("mutatingadmissionpolicybindings")
   public static let validatingAdmissionPolicy = admission("validatingadmissionpolicies")
   public static let validatingAdmissionPolicyBinding = admission(
     "validatingadmissionpolicybindings")

@@ -4,8 +4,16 @@ public import Objects
 
 /// A set of objects that `ClusterView` indexes by a field of their content.
 public enum ObjectGroup: Hashable, Sendable {
-  /// The pods that name the claim.
+  /// The pods that name this PersistentVolumeClaim, ResourceClaim or ResourceClaimTemplate.
   case users(ofClaim: ObjectKey)
+  /// The ResourceClaims that are reserved for a pod with this name.
+  case reservedClaims(pod: ObjectKey)
+  /// The ResourceClaims that have a device of this pool.
+  case allocatedClaims(driver: String, pool: String)
+  /// The ResourceSlices of this node. An empty name stands for those of no single node.
+  case slices(node: String)
+  /// The ResourceSlices of this pool.
+  case pool(driver: String, name: String)
   /// The volumes whose `claimRef` has the claim's name, with whatever uid.
   case volumes(naming: ObjectKey)
   /// The volumes without a `claimRef`.
@@ -56,7 +64,12 @@ public enum ObjectGroup: Hashable, Sendable {
 
   private static func all(of object: StoredObject, at key: ObjectKey) -> [ObjectGroup] {
     switch key.kind {
-    case .pod: return object.claimKeys.map(ObjectGroup.users)
+    case .pod: return (object.claimKeys + object.resourceClaimKeys).map(ObjectGroup.users)
+    case .resourceClaim:
+      return groups(ofClaim: ResourceV1.ResourceClaim(object).status, in: key.namespace)
+    case .resourceSlice:
+      let spec = ResourceV1.ResourceSlice(object).spec
+      return [.slices(node: spec.nodeName ?? ""), .pool(driver: spec.driver, name: spec.pool.name)]
     case .persistentVolumeClaim:
       return [.claims(naming: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
     case .persistentVolume:
@@ -90,9 +103,19 @@ public enum ObjectGroup: Hashable, Sendable {
     case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses: true
     case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources, .ingresses,
       .autoscalers, .csiVolume, .attachments, .tokenSecrets, .grants, .proxyReports,
-      .reportsWithoutPolicies:
+      .reportsWithoutPolicies, .reservedClaims, .allocatedClaims, .slices, .pool:
       false
     }
+  }
+
+  private static func groups(ofClaim status: ResourceV1.ResourceClaimStatus, in namespace: String)
+    -> [ObjectGroup]
+  {
+    let pods = status.reservedFor.compactMap { PodSources.key(.pod, $0.name, in: namespace) }
+    let pools = (status.allocation?.devices.results ?? []).map {
+      ObjectGroup.allocatedClaims(driver: $0.driver, pool: $0.pool)
+    }
+    return Array(Set(pods.map(ObjectGroup.reservedClaims) + pools))
   }
 
   private static func groups(ofIngress spec: NetworkingV1.IngressSpec, in namespace: String)
@@ -125,6 +148,16 @@ extension StoredObject {
   /// The CSI volume that a node's volume order is about.
   public var orderedCSIVolume: CSIVolumeID? {
     json["volume"]?.string.flatMap(CSIVolumeID.init(uniqueName:))
+  }
+
+  /// The ResourceClaims and ResourceClaimTemplates that a pod names.
+  public var resourceClaimKeys: [ObjectKey] {
+    (pod?.resourceClaims ?? []).flatMap { entry in
+      [(Kind.resourceClaim, entry.claim), (.resourceClaimTemplate, entry.template)].compactMap {
+        kind, name in
+        name.flatMap { PodSources.key(kind, $0, in: meta.namespace) }
+      }
+    }
   }
 
   /// The claims that a pod names, in the order of their names.

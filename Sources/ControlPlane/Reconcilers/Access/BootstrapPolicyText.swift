@@ -1,4 +1,4 @@
-/// The roles and bindings that every cluster begins with, as Kubernetes 1.33 has them. Lines:
+/// The roles and bindings that every cluster begins with, as Kubernetes has them. Lines:
 ///
 ///     role NAME [in=NAMESPACE] [into=NAME] [gathers=NAME]
 ///      VERBS GROUPS RESOURCES [= NAMES]
@@ -13,6 +13,7 @@
 /// wherever he likes (CVE-2021-25740).
 ///
 /// `system:aggregated-metrics-reader` is the role that metrics-server brings along.
+/// `system:custom-metrics-reader` is for the autoscaler, which has no service account here.
 let bootstrapPolicyText: StaticString = """
   role cluster-admin
    * * *
@@ -22,6 +23,8 @@ let bootstrapPolicyText: StaticString = """
   role view into=edit gathers=view
   role system:aggregated-metrics-reader into=admin into=edit into=view
    read metrics.k8s.io pods,nodes
+  role system:custom-metrics-reader
+   get,list custom.metrics.k8s.io,external.metrics.k8s.io *
   role system:aggregate-to-admin into=admin
    create authorization.k8s.io localsubjectaccessreviews
    write,read rbac.authorization.k8s.io rolebindings,roles
@@ -42,6 +45,7 @@ let bootstrapPolicyText: StaticString = """
    write policy poddisruptionbudgets
    write networking.k8s.io ingresses,networkpolicies
    write,read coordination.k8s.io leases
+   write resource.k8s.io resourceclaims,resourceclaimtemplates
   role system:aggregate-to-view into=view
    read core configmaps,endpoints,persistentvolumeclaims,persistentvolumeclaims/status,pods,\
   replicationcontrollers,replicationcontrollers/scale,serviceaccounts,services,services/status
@@ -59,6 +63,7 @@ let bootstrapPolicyText: StaticString = """
   replicationcontrollers/scale
    read policy poddisruptionbudgets,poddisruptionbudgets/status
    read networking.k8s.io ingresses,ingresses/status,networkpolicies
+   read resource.k8s.io resourceclaims,resourceclaims/status,resourceclaimtemplates
   role system:auth-delegator
    create authentication.k8s.io tokenreviews
    create authorization.k8s.io subjectaccessreviews
@@ -454,6 +459,7 @@ let bootstrapPolicyText: StaticString = """
   ServiceAccount/kube-system/validatingadmissionpolicy-status-controller
   bind system:discovery to Group/system:authenticated
   bind system:kube-controller-manager to User/system:kube-controller-manager
+  bind system:custom-metrics-reader to User/system:kube-controller-manager
   bind system:kube-dns to ServiceAccount/kube-system/kube-dns
   bind system:kube-scheduler to User/system:kube-scheduler
   bind system:monitoring to Group/system:monitoring

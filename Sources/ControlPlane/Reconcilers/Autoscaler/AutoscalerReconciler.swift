@@ -26,7 +26,8 @@ public struct AutoscalerReconciler: Reconciler {
   /// Only workloads of `kinds` are followed and scaled.
   public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
     self.settings = settings
-    let targets = (ScaleTarget.kinds + [.customResourceDefinition]).filter(kinds.contains)
+    let targets = (ScaleTarget.kinds + [.apiService, .customResourceDefinition, .namespace]).filter(
+      kinds.contains)
     collections = .of([.event, .horizontalPodAutoscaler, .pod] + targets)
   }
 
@@ -66,8 +67,12 @@ public struct AutoscalerReconciler: Reconciler {
       spec: spec, settings: settings, target: target,
       history: history(of: target, in: memory, context),
       report: AutoscalerReport(autoscaler, at: context.now))
-    guard let usage = decision.needsUsage ? usage(of: target, context) : .measured([]) else {
-      return .asking(target.question)
+    var question = target.question
+    question.paths = spec.metrics.compactMap {
+      CustomMetric($0, of: target.question, in: view)?.path
+    }
+    guard let usage = decision.needsUsage ? usage(for: question, context) : .measured([]) else {
+      return .asking(question)
     }
     let steps = decision.steps(by: usage, in: view)
     memory.history = (target.object.meta.uid, decision.history)
@@ -104,8 +109,8 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Nil unless the answer at hand is recent and about this target's pods.
-  private func usage(of target: ScaleTarget, _ context: PlanContext) -> UsageResponse.Outcome? {
-    guard let answer = context.usage, answer.question == target.question,
+  private func usage(for question: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
+    guard let answer = context.usage, answer.question == question,
       answer.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }
     return answer.outcome

@@ -84,6 +84,41 @@ struct ReplicaCalculator {
         averageMilli: census.ready.average, utilization: census.ready.utilization))
   }
 
+  func proposal(for metric: CustomMetric) throws(AutoscalerFailure) -> Proposal {
+    let values = try metric.values(in: usage)
+    let (replicas, level): (Int64, Int64)
+    if case .pods = metric.subject {
+      var census = Census()
+      for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
+        if pod.pod?.phase == .pending {
+          census.unready.pods += 1
+        } else if let value = values[pod.meta.name] {
+          census.ready.add(Load(pods: 1, used: value))
+        } else {
+          census.missing.pods += 1
+        }
+      }
+      guard census.ready.pods > 0 else {
+        throw metric.failure("no values were returned for the target's pods")
+      }
+      (replicas, level) = (
+        self.replicas(census, for: .average(milli: metric.target)), census.ready.average
+      )
+    } else {
+      let total = Int128(Int64(clamping: values.values.reduce(0, +)))
+      // A target for the whole value scales the pods that are ready now.
+      let ready = pods.count { $0.pod?.phase == .running && $0.pod?.isReady == true }
+      let (share, factor) = metric.isAverage ? (Int128(max(1, current)), 1) : (1, Int128(ready))
+      let aim = Int128(metric.target)
+      let isNear = spec.tolerates(Double(total) / Double(aim * share))
+      replicas =
+        isNear || factor == 0
+        ? current : Int64(Int32(clamping: max(0, (total * factor + aim - 1) / aim)))
+      level = Int64((total + share - 1) / share)
+    }
+    return Proposal(replicas: replicas, title: metric.title, status: metric.status(milli: level))
+  }
+
   private func replicas(_ census: Census, for target: ResourceMetric.Target) -> Int64 {
     let measured = census.ready.ratio(to: target)
     var load = census.ready
@@ -132,8 +167,8 @@ struct ReplicaCalculator {
     let cause: String
     switch usage {
     case .failed(let reason): cause = "unable to fetch metrics from resource metrics API: \(reason)"
-    case .measured([]): cause = "no metrics returned from resource metrics API"
-    case .measured(let pods): return Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
+    case .measured([], _): cause = "no metrics returned from resource metrics API"
+    case .measured(let pods, _): return Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
     }
     throw metric.failure("unable to get metrics for resource \(metric.resource): \(cause)")
   }

@@ -25,14 +25,12 @@ struct ResourceMetric {
     case average(milli: Int64)
   }
 
-  /// Refuses the types that need another source of metrics than the nodes.
   init(_ metric: AutoscalingV2.MetricSpec) throws(AutoscalerFailure) {
     let type = metric.type
     guard type == "Resource" || type == "ContainerResource" else {
       throw AutoscalerFailure(
         "FailedGet\(type)Metric",
-        "metrics of type \(type) are not supported: Keelson scales by the cpu and memory of "
-          + "Resource and ContainerResource metrics only")
+        "the metric of type \(type) has no source")
     }
     let (ofPod, ofContainer) = (metric.resource ?? .empty, metric.containerResource ?? .empty)
     resource = type == "Resource" ? ofPod.name : ofContainer.name

@@ -57,7 +57,7 @@ struct ScalingDecision {
     guard isAlone(among: target.autoscalers(of: pods, in: view)) else { return nil }
     let calculator = ReplicaCalculator(
       spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
-    guard let proposal = highestProposal(of: calculator) else { return nil }
+    guard let proposal = highestProposal(of: calculator, in: view) else { return nil }
     report.state(
       .scalingActive, true, "ValidMetricFound",
       "the HPA was able to successfully calculate a replica count from \(proposal.title)")
@@ -79,14 +79,19 @@ struct ScalingDecision {
   }
 
   private mutating func highestProposal(
-    of calculator: ReplicaCalculator
+    of calculator: ReplicaCalculator, in view: ClusterView
   ) -> ReplicaCalculator.Proposal? {
     var highest: ReplicaCalculator.Proposal?
     var statuses: [AutoscalingV2.MetricStatus] = []
     var failures: [(metric: AutoscalingV2.MetricSpec, failure: AutoscalerFailure)] = []
     for metric in spec.metrics {
       do {
-        let proposal = try calculator.proposal(for: try ResourceMetric(metric))
+        let proposal =
+          if let custom = CustomMetric(metric, of: target.question, in: view) {
+            try calculator.proposal(for: custom)
+          } else {
+            try calculator.proposal(for: try ResourceMetric(metric))
+          }
         if proposal.replicas > highest?.replicas ?? -1 { highest = proposal }
         statuses.append(proposal.status)
       } catch {

@@ -46,7 +46,7 @@ struct ControllerRevision {
     }
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
     // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
-    // and which, since kubectl 1.34, lacks the empty `creationTimestamp`.
+    // and which lacks the empty `creationTimestamp` that earlier releases stored.
     var patch = template
     patch.json["$patch"] = "replace"
     if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }

@@ -142,6 +142,9 @@ extension Rollout {
     status.replicas = counts.replicas
     status.updatedReplicas = counts.updated
     status.readyReplicas = counts.ready
+    status.terminatingReplicas = sets.reduce(0) {
+      $0 + (AppsV1.ReplicaSet($1.object).status.terminatingReplicas?.asCount ?? 0)
+    }
     status.availableReplicas = counts.available
     status.unavailableReplicas = counts.unavailable
     status.conditions = conditions

@@ -12,6 +12,7 @@ import Registry
 ///     runtimeHandler  the handler of its RuntimeClass
 ///     podSecurity     the level that its namespace enforces, which rules out a host process
 ///     claims          by claim: the volume that it is bound to, or why it cannot be used
+///     resourceClaims  by entry: the ResourceClaim and its devices, or why it cannot be used
 ///
 /// Each of these stays as it is once it is known, since containers may have begun with it.
 ///
@@ -38,6 +39,7 @@ struct DesiredPod {
   /// rest.
   private static let claimsPerStepMax = 30
   private static let driversPerStepMax = 2
+  private static let resourceClaimsPerStepMax = 1
 
   /// `told` is the value that the node has so far.
   init(_ pod: StoredObject, on node: String, told: JSONObject?, in view: ClusterView) {
@@ -55,6 +57,7 @@ struct DesiredPod {
     value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
     value["csiDrivers"] = csiDrivers(told: told?["csiDrivers"]?.object ?? JSONObject())
+    value["resourceClaims"] = resourceClaims(told: told?["resourceClaims"]?.object ?? JSONObject())
     // During an upgrade an older dispatcher removes it, and the two must not write in turns.
     if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
     value[PodDrain.field] = told.flatMap(drainSeconds)
@@ -158,6 +161,43 @@ struct DesiredPod {
       if claims[name] == told[name] { guards = before } else { left -= 1 }
     }
     return claims.isEmpty ? nil : .object(claims)
+  }
+
+  private mutating func resourceClaims(told: JSONObject) -> JSONValue? {
+    var claims = told
+    var left = Self.resourceClaimsPerStepMax
+    let entries = pod.pod?.resourceClaims ?? []
+    for entry in entries where left > 0 && told[entry.name]?["uid"] == nil {
+      let before = guards
+      claims[entry.name] = resourceClaim(entry)
+      if claims[entry.name] == told[entry.name] { guards = before } else { left -= 1 }
+    }
+    // The node waits for every entry of the spec, also for one that needs no claim.
+    let needed = Set(entries.map(\.name))
+    for entry in source.spec.resourceClaims where !needed.contains(entry.name) {
+      claims[entry.name] = ["uid": ""]
+    }
+    return claims.isEmpty ? nil : .object(claims)
+  }
+
+  private mutating func resourceClaim(_ entry: PodResourceClaim) -> JSONValue {
+    let claim: ResourceClaim
+    do {
+      claim = try ResourceClaim.find(entry, of: pod) { read($0) }
+    } catch {
+      return ["problem": .string(error.message)]
+    }
+    let meta = claim.object.meta
+    guard let allocation = claim.allocation, claim.isReserved(for: pod) else {
+      return [
+        "problem": .string(
+          "resourceclaim \"\(meta.name)\" is not allocated; only the scheduler allocates devices")
+      ]
+    }
+    return [
+      "name": .string(meta.name), "uid": .string(meta.uid),
+      "devices": .array(allocation.devices.results.map(\.value)),
+    ]
   }
 
   /// Returns the names of the CSI drivers of a desired pod's volumes.

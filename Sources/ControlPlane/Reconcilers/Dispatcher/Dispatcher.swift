@@ -16,7 +16,8 @@ public struct Dispatcher: Reconciler {
   /// `kinds`: those that the cluster can have objects of.
   public init(kinds: [Kind] = Kind.all) {
     let read: [Kind] = [
-      .csiDriver, .namespace, .node, .persistentVolume, .persistentVolumeClaim, .pod, .runtimeClass,
+      .csiDriver, .namespace, .node, .persistentVolume, .persistentVolumeClaim, .pod,
+      .resourceClaim, .runtimeClass,
       .service,
     ]
     collections = read.filter(kinds.contains).map(Collection.objects) + [.nodes]
@@ -70,7 +71,7 @@ public struct Dispatcher: Reconciler {
       Array(view.members(of: .users(ofClaim: claim)))
     }
     return switch key.kind {
-    case .persistentVolumeClaim: users(ofClaim: key)
+    case .persistentVolumeClaim, .resourceClaim: users(ofClaim: key)
     case .persistentVolume: PersistentVolume(object)?.claimKey.map(users) ?? []
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .csiDriver:

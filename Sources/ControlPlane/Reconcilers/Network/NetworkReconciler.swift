@@ -1,3 +1,4 @@
+import Registry
 import Base
 import NetworkModel
 public import Objects
@@ -10,14 +11,19 @@ public import ReconcilerKit
 public struct NetworkReconciler: Reconciler {
   public let name = "network"
   public let electsLeader = true
-  public let collections: [Collection] = [
-    .objects(.service), .objects(.endpointSlice), .objects(.node), .network,
-  ]
+  public let collections: [Collection]
 
-  public init() {}
+  /// `kinds`: those that the cluster can have objects of.
+  public init(kinds: [Kind] = Kind.all) {
+    collections =
+      .of([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
+  }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     if case .record(let key) = (new ?? old)?.key { return [.key(.record(key))] }
+    if (new ?? old)?.objectKey?.kind == .serviceCIDR {
+      return view.objects(.node).map { .key(.record(.node($0.meta.name))) }
+    }
     let before = old.flatMap(Self.record)
     let after = new.flatMap(Self.record)
     guard before != after else { return [] }
@@ -28,7 +34,11 @@ public struct NetworkReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.record(let key)) = key else { return .nothing }
     let present = view[.record(key)]
-    let wanted = view[Self.source(of: key)].flatMap(Self.record)
+    var wanted = view[Self.source(of: key)].flatMap(Self.record)
+    if case .node(let name, var record?)? = wanted {
+      record.serviceRanges = ServiceRanges.added(in: view, includingDeleted: true)
+      wanted = .node(name, record)
+    }
     guard let wanted, wanted.key == key, let value = wanted.value else {
       return present.map { Plan([Step([.remove($0)])]) } ?? .nothing
     }

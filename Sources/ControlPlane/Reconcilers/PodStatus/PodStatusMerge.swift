@@ -12,7 +12,7 @@ struct PodStatusMerge {
   let now: WallTime
 
   /// The node decides these, and no other condition.
-  private static let nodeConditions =
+  static let nodeConditions =
     [
       "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
     ] + transientConditions
@@ -57,6 +57,7 @@ struct PodStatusMerge {
         continue
       }
       let present = conditions[type]
+      wanted.observedGeneration = present?.observedGeneration ?? 0
       if type == "Ready" { applyReadinessGates(to: &wanted, in: conditions) }
       let isOfReadiness = type == "Ready" || type == "ContainersReady"
       if isNodeSilent, isOfReadiness, wanted.status == "True" { continue }

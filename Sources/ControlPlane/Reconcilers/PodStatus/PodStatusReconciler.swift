@@ -51,21 +51,33 @@ public struct PodStatusReconciler: Reconciler {
       let removal = Intent.delete(pod, DeleteOptions(graceSeconds: 0))
       return Plan([Step([removal], guards: [.unchanged(report)])])
     }
-    return Self.merge(report, into: pod, on: node, in: view, now: context.now)
+    let isCurrent =
+      pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
+      && report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
+      && desired.json["spec"] == pod.json["spec"]
+      && desired.meta.isBeingDeleted == pod.meta.isBeingDeleted
+    return Self.merge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
 
-  /// Plans the write that brings a pod's status up to its node's report.
+  /// Plans the write that brings a pod's status up to its node's report. `isCurrent` says that the
+  /// node has seen the pod's generation.
   static func merge(
     _ report: StoredObject, into pod: StoredObject, on node: String, in view: ClusterView,
-    now: WallTime
+    now: WallTime, isCurrent: Bool = false
   ) -> Plan {
     let heartbeat = StoreKey.heartbeat(node)
     let merge = PodStatusMerge(
       pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: now)
-    guard let merged = merge.result else { return .nothing }
+    guard var merged = merge.result else { return .nothing }
+    if isCurrent { merged.observedGeneration = pod.meta.generation }
     var wanted = CoreV1.Pod(pod)
     wanted.status = merged
     guard !pod.isSame(as: wanted.json) else { return .nothing }
+    // Only together with another change: during an upgrade, an older copy removes these fields.
+    for index in merged.conditions.indices
+    where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
+      merged.conditions[index].observedGeneration = merged.observedGeneration
+    }
     let (status, note) = PodTrouble(pod: pod, status: merged).nextWrite
     wanted.status = status
     let guards: [Guard] = [

@@ -66,7 +66,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     if !steps.isEmpty {
       return .burst(of: steps)
     }
-    let status = Self.status(of: set, spec, pods, counts)
+    let status = Self.status(of: set, spec, pods, counts, in: view)
     if !set.isSame(as: status.json) {
       steps.append(Step([.updateStatus(from: set, to: status.json)]))
     }
@@ -83,7 +83,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let isShort = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var updated = Self.status(of: set, spec, pods, counts)
+    var updated = Self.status(of: set, spec, pods, counts, in: view)
     var conditions = AppsV1.ReplicaSet(set).status.conditions
     var event: EventNote?
     // Only the first failure is reported.
@@ -127,13 +127,14 @@ public struct ReplicaSetReconciler: WorkloadController {
   ) -> Plan {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
-    let status = status(of: set, spec, pods, counts).json
+    let status = status(of: set, spec, pods, counts, in: view).json
     return set.isSame(as: status) ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
   }
 
   /// Returns the ReplicaSet with its current status.
   private static func status(
-    of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts
+    of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts,
+    in view: ClusterView
   ) -> AppsV1.ReplicaSet {
     let wanted = spec.template.metadata.labels.entries
     let labeled = pods.count { pod in
@@ -146,6 +147,11 @@ public struct ReplicaSetReconciler: WorkloadController {
     status.fullyLabeledReplicas = Int64(labeled)
     status.readyReplicas = Int64(counts.ready)
     status.availableReplicas = Int64(counts.available)
+    if set.objectKey?.kind == .replicaSet {
+      let all = ControllerRefManager.controlled(.pod, by: set, in: view)
+      status.terminatingReplicas = Int64(
+        all.count { $0.meta.isBeingDeleted && $0.pod?.hasEnded == false })
+    }
     status.observedGeneration = set.meta.generation
     // `explain` sets it again if the next attempt fails too.
     status.conditions.remove(failure)

@@ -33,7 +33,7 @@ struct NodeSearch {
     let template = Template(
       demands: applicant.demands, siblings: applicant.siblings, images: applicant.images,
       scheduler: applicant.scheduler)
-    let isPlain = filters.volumes == nil && filters.around.isEmpty
+    let isPlain = filters.volumes == nil && filters.devices == nil && filters.around.isEmpty
     let ranked =
       isPlain
       ? rankings[template]?.candidates(for: applicant, profile, in: snapshot, random: &random) : nil

@@ -12,7 +12,7 @@ struct PodSignature: Hashable {
   /// The name of its profile.
   let scheduler: String
   let images: [String]
-  let claimsDevices: Bool
+
   /// The node on which room is being made for it.
   let nominatedNode: String?
   /// Claims belong to one pod, so this is the uid of a pod that has any.
@@ -25,9 +25,9 @@ struct PodSignature: Hashable {
     mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName
     images = (spec.initContainers + spec.containers).map(\.image).filter { !$0.isEmpty }
-    claimsDevices = !spec.resourceClaims.isEmpty
+
     nominatedNode = pod.nominatedNode
-    claimant = pod.pod?.claims.isEmpty == false ? pod.meta.uid : nil
+    claimant = pod.hasClaims ? pod.meta.uid : nil
   }
 }
 
@@ -35,6 +35,9 @@ extension StoredObject {
   var schedulerName: String {
     pod.flatMap { $0.scheduler.isEmpty ? nil : $0.scheduler } ?? Scheduler.schedulerName
   }
+
+  /// Whether the pod has PersistentVolumeClaims or ResourceClaims.
+  var hasClaims: Bool { pod.map { !$0.claims.isEmpty || !$0.resourceClaims.isEmpty } ?? false }
 
   var nominatedNode: String? {
     let name = CoreV1.Pod(self).status.nominatedNodeName

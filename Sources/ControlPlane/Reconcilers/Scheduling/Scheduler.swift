@@ -25,7 +25,7 @@ public struct Scheduler: Reconciler {
   public static let verdictsAnnotation = "keelson.dev/scheduling-verdicts"
   private static let optionalKinds: [Kind] = [
     .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget, .csiDriver,
-    .csiNode, .csiStorageCapacity,
+    .csiNode, .csiStorageCapacity, .deviceClass, .resourceClaim, .resourceSlice,
   ]
 
   /// `kinds`: those that the cluster can have objects of.

@@ -144,7 +144,7 @@ struct SchedulerIndex: ViewIndex {
   /// known when others are evicted for it.
   private static func revisionAwaited(for pod: StoredObject) -> Int64? {
     if pod.nominatedNode != nil { return pod.modRevision }
-    return pod.pod?.claims.isEmpty == false ? pod.createRevision : nil
+    return pod.hasClaims ? pod.createRevision : nil
   }
 
   /// Room that was held, and is now neither held nor taken, is free again. A pod for which room is

@@ -8,7 +8,7 @@ extension SchedulingRound {
   mutating func steps(for pod: StoredObject, _ placement: Placement) -> [Step] {
     switch placement {
     case .node(let place, let guards): [bind(pod, to: snapshot.nodes[place], guards: guards)]
-    case .awaitsVolumes(let steps): steps
+    case .awaitsClaims(let steps): steps
     case .preempting(let choice, let verdict?): nomination(of: pod, at: choice.place, verdict)
     case .preempting(let choice, nil): evictions(for: pod, choice)
     case .nowhere: []

@@ -13,6 +13,7 @@ struct SchedulingRound {
   private let profiles: [String: SchedulerProfile]
   var context: PlanContext
   private var volumes: VolumeLedger
+  private var devices: DeviceLedger
   var budgets: BudgetLedger
   /// The victims that this plan has chosen.
   private var doomed: Set<StoreKey> = []
@@ -27,8 +28,8 @@ struct SchedulingRound {
 
   enum Placement {
     case node(Int, guards: [Guard])
-    /// The node keeps room for the pod until these steps have led to its volumes.
-    case awaitsVolumes([Step])
+    /// The pod is placed again after these writes of its claims.
+    case awaitsClaims([Step])
     /// The verdict is nil where the pod is nominated for that node already.
     case preempting(Preemption.Choice, SchedulingVerdict?)
     case nowhere(SchedulingVerdict)
@@ -38,23 +39,27 @@ struct SchedulingRound {
   struct Mark {
     fileprivate let holds: Int
     fileprivate let volumes: VolumeLedger
+    fileprivate let devices: DeviceLedger
     fileprivate let budgets: BudgetLedger
     fileprivate let doomed: Set<StoreKey>
   }
 
   init(_ view: ClusterView, _ profiles: [String: SchedulerProfile], _ context: PlanContext) {
     (self.view, self.profiles, self.context) = (view, profiles, context)
-    (volumes, budgets) = (VolumeLedger(view), BudgetLedger(view))
+    (volumes, devices, budgets) = (VolumeLedger(view), DeviceLedger(view), BudgetLedger(view))
   }
 
-  var mark: Mark { Mark(holds: holds.count, volumes: volumes, budgets: budgets, doomed: doomed) }
+  var mark: Mark {
+    Mark(holds: holds.count, volumes: volumes, devices: devices, budgets: budgets, doomed: doomed)
+  }
 
   mutating func undo(to mark: Mark) {
     for hold in holds[mark.holds...].reversed() {
       snapshot.remove(hold.resident.pod.key, at: hold.place)
     }
     holds.removeLast(holds.count - mark.holds)
-    (volumes, budgets, doomed, last) = (mark.volumes, mark.budgets, mark.doomed, nil)
+    (volumes, devices) = (mark.volumes, mark.devices)
+    (budgets, doomed, last) = (mark.budgets, mark.doomed, nil)
   }
 
   /// Keeps a nominated pod's room until its own turn, so that no pod before it takes the room that
@@ -87,40 +92,51 @@ struct SchedulingRound {
   }
 
   private mutating func decide(_ pod: StoredObject, _ applicant: PodSignature) -> Placement {
-    guard !applicant.claimsDevices else { return .nowhere(.devices(nodes: snapshot.nodes.count)) }
-    let claims: VolumeFilter?
+    var filters = filters(applicant)
+    var plugin = "VolumeBinding"
     do {
-      claims = try volumes.filter(for: pod)
+      filters.volumes = try volumes.filter(for: pod)
+      plugin = "DynamicResources"
+      filters.devices = try devices.filter(for: pod)
     } catch {
-      return .nowhere(
-        SchedulingVerdict(error.message, by: "VolumeBinding", nodes: snapshot.nodes.count))
+      return .nowhere(SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
     }
     let profile = profiles[applicant.scheduler] ?? SchedulerProfile()
     var found: Int?
-    if var strict = claims, strict.mayCreateLocalVolume {
-      strict.requiresLocalSpace = true
-      found = best(for: applicant, strict, profile)
+    if filters.volumes?.mayCreateLocalVolume == true {
+      var strict = filters
+      strict.volumes?.requiresLocalSpace = true
+      found = search.best(for: applicant, strict, profile, in: snapshot, random: &context.random)
     }
-    found = found ?? best(for: applicant, claims, profile)
-    guard let found else { return makeRoom(applicant, filters(applicant, claims), profile) }
-    hold(AssignedPod(pod), at: found)
-    guard let claims else { return .node(found, guards: []) }
-    let steps = volumes.settle(claims, on: snapshot.nodes[found])
-    return claims.isReady ? .node(found, guards: claims.guards) : .awaitsVolumes(steps)
+    found =
+      found ?? search.best(for: applicant, filters, profile, in: snapshot, random: &context.random)
+    if let found { return settle(pod, filters, at: found) }
+    let releases = filters.devices.map { devices.releases($0, for: pod) } ?? []
+    return releases.isEmpty ? makeRoom(applicant, filters, profile) : .awaitsClaims(releases)
   }
 
-  private mutating func best(
-    for applicant: PodSignature, _ claims: VolumeFilter?, _ profile: SchedulerProfile
-  ) -> Int? {
-    let filters = filters(applicant, claims)
-    return search.best(for: applicant, filters, profile, in: snapshot, random: &context.random)
+  private mutating func settle(_ pod: StoredObject, _ filters: NodeFilters, at place: Int)
+    -> Placement
+  {
+    hold(AssignedPod(pod), at: place)
+    var (steps, guards, isReady) = ([Step](), [Guard](), true)
+    if let claims = filters.volumes {
+      (steps, guards, isReady) = (
+        volumes.settle(claims, on: snapshot.nodes[place]), claims.guards, claims.isReady
+      )
+    }
+    if let claims = filters.devices {
+      steps += devices.settle(claims, for: pod, on: snapshot.nodes[place])
+      if let more = devices.guards(of: claims, for: pod) { guards += more } else { isReady = false }
+    }
+    return isReady ? .node(place, guards: guards) : .awaitsClaims(steps)
   }
 
-  private mutating func filters(_ applicant: PodSignature, _ claims: VolumeFilter?) -> NodeFilters {
+  private mutating func filters(_ applicant: PodSignature) -> NodeFilters {
     let known = last?.applicant == applicant ? last?.around : nil
     let around = known ?? Neighbourhood(of: applicant, in: snapshot)
     last = (applicant, around)
-    return NodeFilters(demands: applicant.demands, volumes: claims, around: around)
+    return NodeFilters(demands: applicant.demands, around: around)
   }
 
   private mutating func hold(_ resident: AssignedPod, at place: Int) {

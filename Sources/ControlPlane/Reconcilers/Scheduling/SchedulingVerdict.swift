@@ -46,13 +46,6 @@ struct SchedulingVerdict: Equatable {
     json = (["all": .string("\(plugin): \(obstacle)")] as JSONValue).text()
   }
 
-  static let noDevices =
-    "the pod requests devices (spec.resourceClaims), which Keelson does not support"
-
-  static func devices(nodes: Int) -> SchedulingVerdict {
-    SchedulingVerdict(noDevices, by: "DynamicResources", nodes: nodes)
-  }
-
   func prefaced(by text: String) -> SchedulingVerdict {
     var verdict = self
     verdict.message = "\(text): \(message)"

@@ -12,7 +12,7 @@ public struct APIServiceReconciler: Reconciler {
 
   static let label = "kube-aggregator.kubernetes.io/automanaged"
 
-  /// Version, group, priority of the group and of the version, as Kubernetes 1.33 has them: higher
+  /// Version, group, priority of the group and of the version, as Kubernetes has them: higher
   /// ones are preferred by clients that are told no group.
   private static let rows: [(version: String, group: String, of: Int64, own: Int64)] = [
     ("v1", "", 18000, 1), ("v1", "admissionregistration.k8s.io", 16700, 15),
@@ -24,7 +24,8 @@ public struct APIServiceReconciler: Reconciler {
     ("v1", "flowcontrol.apiserver.k8s.io", 16100, 21), ("v1", "networking.k8s.io", 17200, 15),
     ("v1", "node.k8s.io", 16300, 15), ("v1", "policy", 17100, 15),
     ("v1", "rbac.authorization.k8s.io", 17000, 15), ("v1", "scheduling.k8s.io", 16600, 15),
-    ("v1", "storage.k8s.io", 16800, 15), ("v2", "autoscaling", 17500, 30),
+    ("v1", "resource.k8s.io", 16200, 21), ("v1", "storage.k8s.io", 16800, 15),
+    ("v2", "autoscaling", 17500, 30),
     ("v1beta1", "metrics.k8s.io", 100, 100),
   ]
 

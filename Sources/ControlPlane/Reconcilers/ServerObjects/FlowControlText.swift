@@ -1,4 +1,4 @@
-/// The priority levels and flow schemas that every cluster begins with, as Kubernetes 1.33 has
+/// The priority levels and flow schemas that every cluster begins with, as Kubernetes has
 /// them. Lines:
 ///
 ///     level NAME TYPE SHARES LENDABLE-PERCENT [QUEUES HAND-SIZE QUEUE-LENGTH]

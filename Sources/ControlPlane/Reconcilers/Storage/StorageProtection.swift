@@ -63,7 +63,7 @@ public struct StorageProtection: Reconciler {
   }
 
   /// Only a view that has heard of everything up to the object's mark can say that nobody uses it.
-  private static func free(
+  static func free(
     _ object: StoredObject, of finalizer: String, in view: ClusterView
   ) -> Plan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }

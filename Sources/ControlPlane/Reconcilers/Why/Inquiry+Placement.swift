@@ -52,7 +52,11 @@ extension Inquiry {
         "it has the scheduling gate \(listed(gates))",
         remedy: "it will be scheduled when spec.schedulingGates is empty")
     }
-    if PodSignature(pod).claimsDevices { return Explanation(SchedulingVerdict.noDevices) }
+    do {
+      _ = try DeviceLedger(view).filter(for: pod)
+    } catch {
+      return Explanation(error.message)
+    }
     if let group = PodGroup(pod.meta) {
       if let mistake = group.mistake { return Explanation(mistake, remedy: "correct that value") }
       let members = view.objects(.pod, in: group.name.namespace).count {

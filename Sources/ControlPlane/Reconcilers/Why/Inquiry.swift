@@ -38,7 +38,7 @@ public struct Inquiry {
     let everywhere: [Kind] = [
       .namespace, .node, .pod, .replicaSet, .deployment, .statefulSet, .replicationController,
       .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget,
-      .priorityClass, .runtimeClass,
+      .priorityClass, .runtimeClass, .deviceClass, .resourceClaim, .resourceSlice,
     ]
     let nearby: [Kind] =
       object.meta.isBeingDeleted

@@ -12,45 +12,114 @@ extension AdmissionChain {
   /// A policy that denied the reviews of access would shut out every client that asks them first.
   private static let unjudgedGroups = ["authentication.k8s.io", "authorization.k8s.io"]
 
+  /// One evaluation of a policy: for one binding, and one of its params.
+  struct Invocation {
+    let policy: Policy
+    let binding: PolicyBinding
+    let params: JSONObject?
+    /// The version in which the policy sees the request.
+    let version: Kind
+  }
+
   func askPolicies(notes: inout AdmissionNotes) throws(Rejection) {
-    guard !Self.unjudgedGroups.contains(request.resource.group) else { return }
-    var judgement = PolicyDecisions()
+    var decisions = PolicyDecisions()
     var byVersion: [String: ExpressionInputs] = [:]
-    for (policy, bindings) in view.admission.bound {
-      guard let version = try version(for: policy.filter) else { continue }
-      let paramKind = policy.paramKind.flatMap {
-        view.keptKind(apiVersion: $0.apiVersion, name: $0.name)
-      }
-      if let named = policy.paramKind, paramKind == nil {
-        guard server != nil else { throw Self.need(of: policy) }
-        judgement.misconfigured(
-          policy, nil,
-          "failed to find resource referenced by paramKind: '\(named.apiVersion), Kind=\(named.name)'"
-        )
-        continue
-      }
-      for binding in bindings where try self.version(for: binding.filter) != nil {
-        // Only an API server's view is sure to hold the roles, and the params of any kind.
-        let lacksParams = binding.params != nil && paramKind.map(heldKinds.contains) == false
-        guard server != nil || !(policy.asksAuthorizer || lacksParams) else {
-          throw Self.need(of: policy)
-        }
-        let found: [StoredObject?]
-        do {
-          found = try params(of: paramKind, binding.params)
-        } catch {
-          judgement.misconfigured(policy, binding, error.text)
-          continue
-        }
-        let inputs = try inputs(in: version, known: &byVersion)
-        for params in found {
-          judgement.judge(
-            inputs.with(params: try shown(params, as: paramKind)), by: policy, binding)
-        }
+    for (policy, bindings) in view.admission.validatingPolicies.bound {
+      for call in try invocations(of: policy, bindings, &decisions) {
+        let inputs = try inputs(in: call.version, known: &byVersion)
+        decisions.judge(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
-    notes.add(judgement.notes)
-    if let denial = judgement.denial(of: request) { throw .denied(denial) }
+    notes.add(decisions.notes)
+    if let denial = decisions.denial(of: request) { throw .denied(denial) }
+  }
+
+  /// Applies a mutating policy. Returns whether it has changed the object.
+  mutating func mutate(by policy: Policy, _ bindings: [PolicyBinding], _ settle: Edit)
+    throws(Rejection) -> Bool
+  {
+    guard let before = request.object, request.operation != .connect else { return false }
+    var decisions = PolicyDecisions()
+    for call in try invocations(of: policy, bindings, &decisions) {
+      if let failure = try mutate(by: call, settle) {
+        decisions.failed(policy, call.binding, failure)
+      }
+    }
+    if let denial = decisions.denial(of: request) { throw .denied(denial) }
+    return request.object != before
+  }
+
+  /// Applies each mutation to the result of the previous one. Returns the first failure.
+  private mutating func mutate(by call: Invocation, _ settle: Edit) throws(Rejection)
+    -> ExpressionFailure?
+  {
+    var failure: ExpressionFailure?
+    for (index, mutation) in call.policy.mutations.enumerated() {
+      let shown = try versioned(call.version)
+      guard let object = shown.request.object else { break }
+      let inputs = inputs(shown).with(params: call.params)
+      let mutated: JSONObject
+      do throws(ExpressionFailure) {
+        if index == 0, try !call.policy.conditions.areMet(by: inputs) { break }
+
+      } catch {
+        return error
+      }
+      do {
+        mutated = try mutation.apply(
+          to: object, of: request.documentKind ?? call.version, inputs, in: call.policy)
+      } catch {
+        failure = failure ?? error
+        continue
+      }
+      guard mutated != object else { continue }
+      var result = try unversioned(mutated)
+      try settle(&result)
+      request.object = result
+    }
+    return failure
+  }
+
+  /// Returns the evaluations that the request needs, and records configuration errors.
+  private func invocations(
+    of policy: Policy, _ bindings: [PolicyBinding], _ decisions: inout PolicyDecisions
+  ) throws(Rejection) -> [Invocation] {
+    guard !Self.unjudgedGroups.contains(request.resource.group),
+      let version = try version(for: policy.filter)
+    else { return [] }
+    let paramKind = policy.paramKind.flatMap {
+      view.keptKind(apiVersion: $0.apiVersion, name: $0.name)
+    }
+    if let named = policy.paramKind, paramKind == nil {
+      guard server != nil else { throw Self.need(of: policy) }
+      decisions.misconfigured(
+        policy, nil,
+        "failed to find resource referenced by paramKind: '\(named.apiVersion), Kind=\(named.name)'"
+      )
+      return []
+    }
+    var calls: [Invocation] = []
+    for binding in bindings where try self.version(for: binding.filter) != nil {
+      // Only an API server's view is sure to hold the roles, and the params of any kind.
+      let lacksParams = binding.params != nil && paramKind.map(heldKinds.contains) == false
+      guard server != nil || !(policy.asksAuthorizer || lacksParams) else {
+        throw Self.need(of: policy)
+      }
+      let found: [StoredObject?]
+      do {
+        found = try params(of: paramKind, binding.params)
+      } catch {
+        decisions.misconfigured(policy, binding, error.text)
+        continue
+      }
+      for params in found {
+        calls.append(
+          Invocation(
+            policy: policy, binding: binding, params: try shown(params, as: paramKind),
+            version: version))
+      }
+    }
+    return calls
   }
 
   private func inputs(
@@ -69,7 +138,7 @@ extension AdmissionChain {
   }
 
   private static func need(of policy: Policy) -> Rejection {
-    .needsAPIServer(for: "ValidatingAdmissionPolicy '\(policy.name)'")
+    .needsAPIServer(for: "\(policy.kindName) '\(policy.name)'")
   }
 
   /// The policy is evaluated once for each. If it has no params, that is once with nil.

@@ -6,7 +6,7 @@ import ReconcilerKit
 extension AdmissionChain {
   typealias Edit = (inout JSONObject) throws(Rejection) -> Void
 
-  /// Asks the mutating webhooks, and returns the object as they leave it.
+  /// Applies the mutating policies and then the webhooks, and returns the resulting object.
   ///
   /// - Parameters:
   ///   - notes: gets the webhooks' warnings and audit annotations.
@@ -18,23 +18,32 @@ extension AdmissionChain {
   mutating func mutate(
     notes: inout AdmissionNotes, settle: Edit = { _ in }, readmit: Edit = { _ in }
   ) throws(Rejection) -> JSONObject? {
-    let webhooks = view.admission.mutating
+    let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
     // These have seen the object as it is now, and ask to see it again if it changes.
     var current: [Int] = []
     var outdated: Set<Int> = []
     for round in 0...1 {
       var hasChanged = false
-      for (index, webhook) in webhooks.enumerated() where round == 0 || outdated.contains(index) {
-        guard let versioned = try match(webhook) else { continue }
-        let place = "round_\(round)_index_\(index)"
-        if try mutate(
-          by: webhook.call(about: versioned, round: round), webhook, at: place, &notes, settle)
-        {
+      for step in 0..<(policies.count + webhooks.count) where round == 0 || outdated.contains(step)
+      {
+        let (isChanged, isReinvoked): (Bool, Bool)
+        if step < policies.count {
+          isChanged = try mutate(by: policies[step].policy, policies[step].bindings, settle)
+          isReinvoked = policies[step].policy.isReinvoked
+        } else {
+          let index = step - policies.count
+          guard let versioned = try match(webhooks[index]) else { continue }
+          let call = webhooks[index].call(about: versioned, round: round)
+          isChanged = try mutate(
+            by: call, webhooks[index], at: "round_\(round)_index_\(index)", &notes, settle)
+          isReinvoked = webhooks[index].isReinvoked
+        }
+        if isChanged {
           hasChanged = true
           outdated.formUnion(current)
           current = []
         }
-        if webhook.isReinvoked { current.append(index) }
+        if isReinvoked { current.append(step) }
       }
       guard round == 0, hasChanged, var object = request.object else { break }
       try readmit(&object)

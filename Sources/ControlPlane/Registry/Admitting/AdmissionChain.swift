@@ -6,7 +6,7 @@ import Schemas
 
 /// Leads one request past the cluster's webhooks and policies.
 ///
-///     mutate: webhooks in turn --> built-in admission again --> webhooks that ask for it again
+///     mutate: policies, webhooks --> built-in admission again --> those that ask for it again
 ///     judge:  policies --> validating webhooks side by side
 ///
 /// Nothing here waits. If an answer is missing, `Rejection.awaitsWebhooks` is thrown. The API

@@ -22,7 +22,8 @@ extension ClusterView {
 
   /// These are the kinds of the params that the cluster's policies read.
   public var paramKinds: Set<Kind> {
-    let named = admission.bound.compactMap(\.policy.paramKind)
+    let named = (admission.validatingPolicies.bound + admission.mutatingPolicies.bound).compactMap(
+      \.policy.paramKind)
     return Set(named.compactMap { keptKind(apiVersion: $0.apiVersion, name: $0.name) })
   }
 }

@@ -156,16 +156,21 @@ struct ServiceAllocation {
     var addresses = read.addresses
     for (place, family) in read.families.enumerated() {
       // A Service may keep an address of a family that the cluster has lost.
-      guard let range = IPFamily(rawValue: family).flatMap(ranges.networks.first(of:)) else {
-        continue
-      }
+      let networks = IPFamily(rawValue: family).map(ranges.networks(of:)) ?? []
+      guard !networks.isEmpty else { continue }
       if place >= addresses.count {
-        let free = ServiceRanges.freeAddress(in: range, &random) { isAllocated(address: $0) }
+        var free: String?
+        for range in networks where free == nil {
+          free = ServiceRanges.freeAddress(in: range, isDefault: range == networks[0], &random) {
+            isAllocated(address: $0)
+              || [ranges.apiServerAddress, ranges.nameServerAddress].contains($0)
+          }
+        }
         guard let free else {
           throw .failed("Internal error occurred: failed to allocate a serviceIP: range is full")
         }
         addresses.append(free)
-      } else if let reason = refusal(of: addresses[place], in: range) {
+      } else if let reason = refusal(of: addresses[place], in: networks) {
         let detail = "failed to allocate IP \(addresses[place]): \(reason)"
         return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
       }
@@ -176,12 +181,12 @@ struct ServiceAllocation {
   }
 
   /// Says why an address that the Service asks for is not to be had.
-  private func refusal(of text: String, in range: IPRange) -> String? {
+  private func refusal(of text: String, in networks: [IPRange]) -> String? {
     let address = IPAddress(literal: text)
     if let address, held.addresses.contains(address.description) { return nil }
-    guard let address, range.offers(address) else {
+    guard let address, networks.contains(where: { $0.offers(address) }) else {
       return "the provided IP (\(text)) is not in the valid range. "
-        + "The range of valid IPs is \(range)"
+        + "The range of valid IPs is \(networks.map(\.description).joined(separator: ", "))"
     }
     return isAllocated(address: address.description) ? "provided IP is already allocated" : nil
   }

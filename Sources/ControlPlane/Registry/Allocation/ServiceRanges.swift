@@ -11,6 +11,8 @@ public struct ServiceRanges: Equatable, Sendable {
   /// Only a dual-stack cluster has this range.
   public var ipv6: IPRange?
   public let nodePorts: ClosedRange<Int64>
+  /// The ranges of the other ServiceCIDRs from which new addresses may come.
+  private var added: [IPRange] = []
 
   /// The ServiceCIDR `kubernetes`. All writers of Services read the IPv6 range from it, so they
   /// agree without being told.
@@ -39,25 +41,45 @@ public struct ServiceRanges: Equatable, Sendable {
   /// The tenth address is the name server's (Service `kube-dns`).
   public var nameServerAddress: String { ipv4.first.advanced(by: 10).description }
 
-  /// Returns these ranges with the IPv6 range that the cluster has published, or without any.
+  /// Returns the ranges that addresses of a family come from, in the order in which they are used.
+  func networks(of family: IPFamily) -> [IPRange] {
+    networks.first(of: family).map { [$0] + added.filter { $0.family == family } } ?? []
+  }
+
+  /// Returns these ranges with those of the cluster's ServiceCIDRs.
   public func asPublished(in view: ClusterView) -> ServiceRanges {
     let listed = view[Self.published]?.json["spec"]?["cidrs"]?.array ?? []
     var ranges = self
     ranges.ipv6 = listed.compactMap { IPRange($0.string ?? "") }.first(of: .v6)
+    ranges.added = Self.added(in: view, includingDeleted: false)
     return ranges
   }
 
+  /// Returns the ranges of the additional ServiceCIDRs that are ready, and optionally of those whose
+  /// deletion waits for Services.
+  public static func added(in view: ClusterView, includingDeleted: Bool) -> [IPRange] {
+    view.objects(.serviceCIDR).flatMap { object -> [String] in
+      let cidr = NetworkingV1.ServiceCIDR(object)
+      let isReady = cidr.status.conditions.isTrue("Ready")
+      let isUsed =
+        includingDeleted
+        ? isReady || cidr.status.conditions["Ready"]?.reason == "Terminating"
+        : isReady && !object.meta.isBeingDeleted
+      return isUsed && object.objectKey != published ? cidr.spec.cidrs : []
+    }.compactMap { IPRange($0) }.filter { $0.last.bits - $0.first.bits > 1 }
+  }
+
   /// A free address; nil where all are taken. The first part of the range is for those who choose
-  /// an address themselves, and is drawn from last (KEP-3070). The first and the tenth address are
-  /// never drawn.
+  /// an address themselves, and is drawn from last (KEP-3070). The first and the tenth address of
+  /// the default range are never drawn.
   static func freeAddress(
-    in range: IPRange, _ random: inout PRNG, isAllocated: (String) -> Bool
+    in range: IPRange, isDefault: Bool = true, _ random: inout PRNG, isAllocated: (String) -> Bool
   ) -> String? {
     func text(_ place: Int) -> String { range.first.advanced(by: UInt128(place + 1)).description }
     let count = Int(min(range.serviceAddressCount, drawnAddressesMax))
     let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
     return freePlace(count, reserved: offset, &random) {
-      $0 != 0 && $0 != 9 && !isAllocated(text($0))
+      !(isDefault && ($0 == 0 || $0 == 9)) && !isAllocated(text($0))
     }.map(text)
   }
 

@@ -19,7 +19,8 @@ enum ManifestOrder {
   /// These may refuse what comes behind them, or hand it to a server that does not run yet.
   private static let last = [
     "apiservices", "mutatingwebhookconfigurations", "validatingwebhookconfigurations",
-    "validatingadmissionpolicies", "validatingadmissionpolicybindings",
+    "validatingadmissionpolicies", "validatingadmissionpolicybindings", "mutatingadmissionpolicies",
+    "mutatingadmissionpolicybindings",
   ]
 
   private static let ranks: [String: Int] = {

@@ -89,9 +89,9 @@ extension PodSettings {
     }
   }
 
-  /// The node connects to this host on behalf of the pod. `latest` is still 1.33, which allows it.
+  /// The node connects to this host on behalf of the pod.
   private var probeHosts: Violation? {
-    guard standard.minorVersion ?? 33 >= 34 else { return nil }
+    guard standard.minorVersion ?? KubernetesVersion.minor >= 34 else { return nil }
     func hosts(_ container: JSONValue) -> [JSONValue] {
       let handlers =
         ["livenessProbe", "readinessProbe", "startupProbe"].map { container[$0] }

@@ -8,6 +8,8 @@ public struct NodeRecord: Hashable, Sendable {
   /// The addresses of its pods: at most one range of each family, IPv4 first.
   public var podRanges: [IPRange]
   public var zone: String?
+  /// The ranges of the additional ServiceCIDRs, which the node's proxy has to serve.
+  public var serviceRanges: [IPRange] = []
 
   public static let zoneLabel = "topology.kubernetes.io/zone"
   /// Names the ranges that a node's agent has now, where `spec.podCIDRs` names earlier ones. The
@@ -35,7 +37,7 @@ public struct NodeRecord: Hashable, Sendable {
   }
 }
 
-/// IPv6 stands behind the fields that every release reads.
+/// IPv6 and the service ranges follow the fields that every release reads.
 extension NodeRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     addresses = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
@@ -43,9 +45,11 @@ extension NodeRecord: RecordField {
     zone = try reader.read()
     guard reader.hasMore else { return }
     if let address = try reader.read() as IPv6Address? { addresses.append(.v6(address)) }
-    guard let range = try reader.read() as IPRange? else { return }
-    guard range.family == .v6 else { throw reader.malformed }
-    podRanges.append(range)
+    if let range = try reader.read() as IPRange? {
+      guard range.family == .v6 else { throw reader.malformed }
+      podRanges.append(range)
+    }
+    if reader.hasMore { serviceRanges = try reader.read() }
   }
 
   func write(to writer: inout RecordWriter) {
@@ -53,8 +57,9 @@ extension NodeRecord: RecordField {
     writer.write(podRanges.first(of: .v4)?.ipv4)
     writer.write(zone)
     let (address, range) = (addresses.first(of: .v6)?.ipv6, podRanges.first(of: .v6))
-    guard address != nil || range != nil else { return }
+    guard address != nil || range != nil || !serviceRanges.isEmpty else { return }
     writer.write(address)
     writer.write(range)
+    if !serviceRanges.isEmpty { writer.write(serviceRanges) }
   }
 }

@@ -1,4 +1,5 @@
 public import JSON
+public import CEL
 import Objects
 
 /// One entry of a definition's `spec.versions`.
@@ -45,6 +46,15 @@ public final class DefinedVersion: Sendable {
   public var schemaJSON: JSONObject { readSchema() }
 
   public var schema: StructuralSchema { structural.value }
+
+  /// The type of the version's objects in CEL expressions.
+  public var expressionType: CEL.ValueType {
+    guard case .object(let name, var fields)? = RuleShape(schemaJSON, isRoot: true)?.type else {
+      return .dyn
+    }
+    fields["metadata"] = .dyn
+    return .object(name: name, fields: fields)
+  }
 
   /// Drops what the schema does not know. An object with unreadable metadata stays as it is.
   func pruned(_ object: JSONObject) -> JSONObject {

@@ -189,7 +189,7 @@ struct MergeShapes: Sendable {
         return JSONObject.Member(
           name: field.name,
           value: .object(JSONObject(type.fields.compactMap { zero(of: $0, schema) })))
-      case .time, .microTime: return JSONObject.Member(name: field.name, value: .null)
+      case .time, .microTime: return field.omitsZero ? nil : .init(name: field.name, value: .null)
       case .quantity, .intOrString, .duration, .any, .anyObject, .schemaOrSchemas,
         .schemaOrBoolean, .schemaOrStrings:
         return nil

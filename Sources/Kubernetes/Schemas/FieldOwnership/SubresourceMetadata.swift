@@ -14,7 +14,8 @@ public enum SubresourceMetadata {
     case "deployments": ["labels"]
     // Old kubelets break them.
     case "pods": ["ownerReferences"]
-    case "apiservices", "flowschemas", "prioritylevelconfigurations", "servicecidrs",
+    case "apiservices", "flowschemas", "prioritylevelconfigurations", "resourceclaims",
+      "servicecidrs",
       "validatingadmissionpolicies", "volumeattachments":
       fields
     default: kind.isCustom ? fields : []

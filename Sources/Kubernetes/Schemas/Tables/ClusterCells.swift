@@ -9,7 +9,9 @@ extension TableRows {
     "clusterrolebindings": binding, "rolebindings": binding,
     "certificatesigningrequests": signingRequest, "apiservices": apiService,
     "mutatingwebhookconfigurations": webhooks, "validatingwebhookconfigurations": webhooks,
-    "validatingadmissionpolicies": admissionPolicy,
+    "validatingadmissionpolicies": admissionPolicy(counting: "Validations"),
+    "mutatingadmissionpolicies": admissionPolicy(counting: "Mutations"),
+    "mutatingadmissionpolicybindings": admissionPolicyBinding,
     "validatingadmissionpolicybindings": admissionPolicyBinding, "flowschemas": flowSchema,
     "prioritylevelconfigurations": priorityLevel, "priorityclasses": priorityClass,
     "runtimeclasses": runtimeClass, "componentstatuses": componentStatus,
@@ -88,17 +90,19 @@ extension TableRows {
     .name, .init("Webhooks", .integer, "Number of webhooks."), .age,
   ]) { [$0.name, .number(Int64($0.json["webhooks"]?.array?.count ?? 0)), $0.age] }
 
-  private static let admissionPolicy = TableRows([
-    .name, .init("Validations", .integer, "Number of validation expressions."),
-    .init("ParamKind", "Kind of the parameter resource."), .age,
-  ]) { row in
-    let parameters = row.spec?["paramKind"]?.object.map {
-      "\($0["apiVersion"]?.string ?? "")/\($0["kind"]?.string ?? "")"
+  private static func admissionPolicy(counting list: String) -> TableRows {
+    TableRows([
+      .name, .init(list, .integer, "Number of expressions."),
+      .init("ParamKind", "Kind of the parameter resource."), .age,
+    ]) { row in
+      let parameters = row.spec?["paramKind"]?.object.map {
+        "\($0["apiVersion"]?.string ?? "")/\($0["kind"]?.string ?? "")"
+      }
+      return [
+        row.name, .number(Int64(row.spec?[list.lowercased()]?.array?.count ?? 0)),
+        .string(parameters ?? Absent.unset), row.age,
+      ]
     }
-    return [
-      row.name, .number(Int64(row.spec?["validations"]?.array?.count ?? 0)),
-      .string(parameters ?? Absent.unset), row.age,
-    ]
   }
 
   private static let admissionPolicyBinding = TableRows([

@@ -128,7 +128,7 @@ struct TableRows: Sendable {
   }
 
   private static let table = [
-    workloads, batch, network, storage, cluster, configuration,
+    workloads, batch, network, storage, cluster, configuration, devices,
   ].reduce(into: [:]) { table, rows in
     table.merge(rows) { _, _ in preconditionFailure("two rows for one kind") }
   }

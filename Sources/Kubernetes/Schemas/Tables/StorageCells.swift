@@ -7,7 +7,7 @@ extension TableRows {
   static let storage: [String: TableRows] = [
     "persistentvolumes": persistentVolume, "persistentvolumeclaims": persistentVolumeClaim,
     "storageclasses": storageClass, "csidrivers": csiDriver, "csinodes": csiNode,
-    "volumeattachments": volumeAttachment,
+    "volumeattachments": volumeAttachment, "volumeattributesclasses": volumeAttributesClass,
   ]
 
   private static let attributesClass = ObjectTable.Column(
@@ -96,6 +96,10 @@ extension TableRows {
       .bool(row.json["allowVolumeExpansion"]?.bool ?? false), row.age,
     ]
   }
+
+  private static let volumeAttributesClass = TableRows([
+    .name, .init("DriverName", "The CSI driver that applies the attributes."), .age,
+  ]) { [$0.name, .string($0.json["driverName"]?.string ?? ""), $0.age] }
 
   private static let csiDriver = TableRows([
     .name, .init("AttachRequired", .boolean, "Whether volumes are attached to nodes first."),

@@ -1,3 +1,4 @@
+import ReconcilerKit
 import Base
 import CLICore
 import CommandKit
@@ -66,9 +67,10 @@ private struct NetworkChecking {
   }
 
   private func serviceRanges() async throws -> [IPRange] {
-    let published = try await access.object(ServiceRanges.published)
-    let texts = published?.json["spec"]?["cidrs"]?.array ?? []
+    let view = ClusterView(try await access.list(.serviceCIDR, in: nil).objects)
+    let texts = view[ServiceRanges.published]?.json["spec"]?["cidrs"]?.array ?? []
     return texts.compactMap { $0.string.flatMap { IPRange($0) } }
+      + ServiceRanges.added(in: view, includingDeleted: true)
   }
 
   private func announcers() async throws -> [IPAddress: String] {

@@ -26,7 +26,7 @@ public struct AdmissionExpression: Sendable {
     self.text = text
     let expression: Expression
     do {
-      expression = try Expression(text, variables: scope.declared, library: .admission)
+      expression = try Expression(text, variables: scope.declared, library: scope.library)
     } catch {
       (compiled, variables) = (.failure(.uncompiled(error.description)), [])
       return

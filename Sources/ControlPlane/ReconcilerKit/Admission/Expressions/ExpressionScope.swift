@@ -7,6 +7,7 @@ import CEL
 /// reads, and no others have to be evaluated.
 struct ExpressionScope {
   private(set) var declared: [String: ValueType]
+  var library = Library.admission
   private var places: [String: Int] = [:]
   private var variableTypes: [String: ValueType] = [:]
 

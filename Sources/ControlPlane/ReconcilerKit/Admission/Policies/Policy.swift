@@ -1,7 +1,7 @@
 import CEL
 public import JSON
 
-/// A ValidatingAdmissionPolicy, compiled.
+/// A compiled ValidatingAdmissionPolicy or MutatingAdmissionPolicy.
 public struct Policy: Sendable {
   public let name: String
   public let filter: RequestFilter
@@ -12,6 +12,11 @@ public struct Policy: Sendable {
   public let variables: [NamedExpression]
   public let validations: [Validation]
   public let auditAnnotations: [NamedExpression]
+  public let mutations: [PolicyMutation]
+  /// Whether the mutations run again after another policy or a webhook has changed the object.
+  public let isReinvoked: Bool
+  /// The policy's kind, for messages.
+  public let kindName: String
   /// Some expression reads `authorizer`.
   public let asksAuthorizer: Bool
 
@@ -35,8 +40,12 @@ public struct Policy: Sendable {
       ($0["apiVersion"]?.string ?? "", $0["kind"]?.string ?? "")
     }
     var scope = ExpressionScope(object: object, params: paramKind == nil ? nil : params)
+    kindName = spec?["mutations"] == nil ? "ValidatingAdmissionPolicy" : "MutatingAdmissionPolicy"
+    isReinvoked = spec?["reinvocationPolicy"] == "IfNeeded"
     conditions = MatchConditions(spec?["matchConditions"], scope)
+    if spec?["mutations"] != nil { scope.library = .mutation }
     variables = Self.variables(spec?["variables"]?.array ?? [], into: &scope)
+    mutations = (spec?["mutations"]?.array ?? []).map { [scope] in PolicyMutation($0, scope) }
     let ofMessages = scope.withoutAuthorizer
     validations = (spec?["validations"]?.array ?? []).map { json in
       let message = json["messageExpression"]?.string ?? ""
@@ -54,6 +63,7 @@ public struct Policy: Sendable {
     }
     let expressions =
       (variables + auditAnnotations).map(\.expression) + validations.map(\.expression)
+      + mutations.map(\.expression)
     asksAuthorizer = conditions.asksAuthorizer || expressions.contains(where: \.asksAuthorizer)
   }
 

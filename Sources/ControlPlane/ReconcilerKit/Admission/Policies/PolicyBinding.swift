@@ -1,7 +1,7 @@
 import JSON
 public import Objects
 
-/// A ValidatingAdmissionPolicyBinding. It says where a policy holds, and what a failure leads to.
+/// The binding of an admission policy: where the policy applies, and the result of a failure.
 public struct PolicyBinding: Sendable {
   public let name: String
   let policyName: String

@@ -51,6 +51,13 @@ public struct PolicyDecisions {
     deny(Failure(message: message), policy, binding)
   }
 
+  /// Records that a mutation has failed.
+  public mutating func failed(
+    _ policy: Policy, _ binding: PolicyBinding, _ failure: ExpressionFailure
+  ) {
+    if !policy.failsOpen { deny(Failure(message: failure.text), policy, binding) }
+  }
+
   public func denial(of request: AdmissionRequest) -> Denial? {
     firstDenial.map { Denial(forbidding: request, $0.text, reason: $0.reason, namesCause: true) }
   }
@@ -151,7 +158,7 @@ public struct PolicyDecisions {
   }
 
   private static func names(_ policy: Policy, _ binding: PolicyBinding?) -> String {
-    "ValidatingAdmissionPolicy '\(policy.name)'"
+    "\(policy.kindName) '\(policy.name)'"
       + (binding.map { " with binding '\($0.name)'" } ?? "")
   }
 }

@@ -1,23 +1,23 @@
+public import Schemas
 import Base
 import CEL
 public import JSON
 import Objects
 
-/// Compiles a policy's expressions against the types of the built-in kinds that it names. What it
-/// finds only warns: a policy is evaluated without types.
+/// Compiles a policy's expressions against the types of the kinds that it names. The results
+/// are only warnings, because a policy is evaluated without types.
 public enum PolicyTypeCheck {
   /// Kubernetes checks no more kinds of one policy either.
   private static let kindsMax = 10
 
   /// Returns the policy's `status.typeChecking`.
-  public static func status(of json: JSONObject) -> JSONValue {
+  public static func status(of json: JSONObject, among types: APITypes = APITypes()) -> JSONValue {
     let untyped = Policy(json)
     let params = untyped.paramKind.flatMap {
-      Schema.kubernetes.type(apiVersion: $0.apiVersion, kind: $0.name)
+      types.table.resource(apiVersion: $0.apiVersion, kind: $0.name)
     }
-    let typed = kinds(of: untyped).map { kind in
-      let object = Schema.kubernetes.type(of: kind)
-      return (kind, Policy(json, object: type(of: object), params: type(of: params)))
+    let typed = kinds(of: untyped, among: types).map { kind in
+      (kind, Policy(json, object: type(of: kind), params: params.map { type(of: $0.kind) } ?? .dyn))
     }
     let fields: [(String, (Policy.Validation) -> AdmissionExpression?)] = [
       ("expression", \.expression), ("messageExpression", \.messageExpression),
@@ -41,10 +41,14 @@ public enum PolicyTypeCheck {
     return warnings.isEmpty ? [:] : ["expressionWarnings": .array(warnings)]
   }
 
-  private static func kinds(of policy: Policy) -> [Kind] {
-    let named = ResourceTable.kubernetes.resources.map(\.kind).filter(policy.filter.names)
+  private static func kinds(of policy: Policy, among types: APITypes) -> [Kind] {
+    let named = types.table.resources.map(\.kind).filter(policy.filter.names)
     let sorted = named.sorted { ($0.group, $0.version, $0.name) < ($1.group, $1.version, $1.name) }
     return Array(sorted.prefix(kindsMax))
+  }
+
+  private static func type(of kind: Kind) -> CEL.ValueType {
+    kind.custom?.version.expressionType ?? type(of: Schema.kubernetes.type(of: kind))
   }
 
   /// A type that holds itself is `dyn` from its second appearance on.

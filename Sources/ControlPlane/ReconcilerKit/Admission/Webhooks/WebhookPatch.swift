@@ -26,6 +26,13 @@ public enum WebhookPatch {
     } catch {
       throw .internalError(text(of: error, among: operations))
     }
+    return try decode(result, replacing: object, of: kind)
+  }
+
+  /// Returns a patched document as an object of its kind, without unknown fields.
+  static func decode(_ result: JSONValue, replacing object: JSONObject, of kind: Kind)
+    throws(Denial) -> JSONObject
+  {
     guard var patched = result.object else {
       throw .internalError(
         "json: cannot unmarshal \(result.goKind) into Go value of type \(kind.name)")

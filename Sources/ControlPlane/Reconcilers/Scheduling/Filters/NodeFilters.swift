@@ -4,6 +4,7 @@ import Objects
 struct NodeFilters {
   let demands: PodDemands
   var volumes: VolumeFilter?
+  var devices: DeviceFilter?
   var around: Neighbourhood
 
   /// Says what `refusals` says, without the words.
@@ -11,6 +12,7 @@ struct NodeFilters {
     NeighbourFilters.refusal(in: around, by: node) == nil
       && MomentaryFilters.fits(demands, on: node)
       && StandingFilters.refusal(of: demands, by: node) == nil && volumes?.refusal(by: node) == nil
+      && devices?.refusal(by: node) == nil
   }
 
   /// Returns the refusals of the first filter that has any, in Kubernetes' order of filters.
@@ -18,7 +20,9 @@ struct NodeFilters {
     if let refusal = StandingFilters.refusal(of: demands, by: node) { return [refusal] }
     let momentary = MomentaryFilters.refusals(of: demands, by: node)
     guard momentary.isEmpty else { return momentary }
-    let last = volumes?.refusal(by: node) ?? NeighbourFilters.refusal(in: around, by: node)
+    let last =
+      volumes?.refusal(by: node) ?? NeighbourFilters.refusal(in: around, by: node)
+      ?? devices?.refusal(by: node)
     return last.map { [$0] } ?? []
   }
 
@@ -26,7 +30,7 @@ struct NodeFilters {
   func allRefusals(by node: NodeState) -> [Refusal] {
     StandingFilters.allRefusals(of: demands, by: node)
       + MomentaryFilters.allRefusals(of: demands, by: node)
-      + [volumes?.refusal(by: node)].compactMap(\.self)
+      + [volumes?.refusal(by: node), devices?.refusal(by: node)].compactMap(\.self)
       + NeighbourFilters.allRefusals(in: around, by: node)
   }
 }

@@ -1,7 +1,7 @@
 import Objects
 
 /// Why a node does not take a pod, in Kubernetes' words.
-enum Refusal: Hashable {
+enum Refusal: Hashable, Error {
   case unschedulable
   case taint(key: String, value: String)
   case affinity
@@ -17,6 +17,10 @@ enum Refusal: Hashable {
   case noVolume
   case noStorage
   case volumeLimit
+  case noDevices
+  case claimElsewhere
+  /// The search for devices has failed for this reason.
+  case deviceSearch(String)
   case spreadLabel
   case spread
   case podAffinity
@@ -35,6 +39,7 @@ enum Refusal: Hashable {
     case .volumeAffinity, .volumeMissing, .noVolume, .noStorage: "VolumeBinding"
     case .volumeLimit: "NodeVolumeLimits"
     case .volumeZone: "VolumeZone"
+    case .noDevices, .claimElsewhere, .deviceSearch: "DynamicResources"
     case .spreadLabel, .spread: "PodTopologySpread"
     case .podAffinity, .podAntiAffinity, .existingAntiAffinity: "InterPodAffinity"
     }
@@ -58,6 +63,9 @@ enum Refusal: Hashable {
     case .noVolume: "node(s) didn't find available persistent volumes to bind"
     case .noStorage: "node(s) did not have enough free storage"
     case .volumeLimit: "node(s) exceed max volume count"
+    case .noDevices: "cannot allocate all claims"
+    case .claimElsewhere: "resourceclaim not available on the node"
+    case .deviceSearch(let reason): "cannot allocate all claims: \(reason)"
     case .spreadLabel:
       "node(s) didn't match pod topology spread constraints (missing required label)"
     case .spread: "node(s) didn't match pod topology spread constraints"

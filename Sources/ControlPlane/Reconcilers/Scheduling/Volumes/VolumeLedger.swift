@@ -13,11 +13,6 @@ struct VolumeLedger {
   private var chosen: [ObjectKey: VolumeFilter.Need] = [:]
   private var claimsInUse: Set<ObjectKey> = []
 
-  /// A reason why a pod can go to no node at all, in Kubernetes' words.
-  struct Obstacle: Error {
-    let message: String
-  }
-
   init(_ view: ClusterView) {
     self.view = view
   }
@@ -31,7 +26,7 @@ struct VolumeLedger {
   }
 
   /// Returns nil for a pod without claims.
-  mutating func filter(for pod: StoredObject) throws(Obstacle) -> VolumeFilter? {
+  mutating func filter(for pod: StoredObject) throws(PlacementObstacle) -> VolumeFilter? {
     var filter = VolumeFilter()
     for key in pod.claimKeys {
       let claim = try claim(key, of: pod)
@@ -43,23 +38,25 @@ struct VolumeLedger {
     return filter
   }
 
-  private func claim(_ key: ObjectKey, of pod: StoredObject) throws(Obstacle) -> VolumeClaim {
+  private func claim(_ key: ObjectKey, of pod: StoredObject) throws(PlacementObstacle)
+    -> VolumeClaim
+  {
     let title = "persistentvolumeclaim \"\(key.name)\""
     guard let claim = VolumeClaim(view[key]) else {
-      throw Obstacle(
+      throw PlacementObstacle(
         message: EphemeralVolume.isClaim(key, of: pod)
           ? "waiting for ephemeral volume controller to create the \(title)" : "\(title) not found")
     }
     if claim.phase == "Lost" {
-      throw Obstacle(
+      throw PlacementObstacle(
         message: "\(title) bound to non-existent persistentvolume \"\(claim.volumeName)\"")
     }
-    if claim.meta.isBeingDeleted { throw Obstacle(message: "\(title) is being deleted") }
-    if let complaint = claim.complaint(against: pod) { throw Obstacle(message: complaint) }
+    if claim.meta.isBeingDeleted { throw PlacementObstacle(message: "\(title) is being deleted") }
+    if let complaint = claim.complaint(against: pod) { throw PlacementObstacle(message: complaint) }
     return claim
   }
 
-  private mutating func need(of claim: VolumeClaim) throws(Obstacle) -> VolumeFilter.Need {
+  private mutating func need(of claim: VolumeClaim) throws(PlacementObstacle) -> VolumeFilter.Need {
     if claim.isForOnePod, claimsInUse.contains(claim.key) { return .impossible(.claimInUse) }
     if let choice = chosen[claim.key] { return choice }
     if claim.wasBound, let volume = PersistentVolume(view[claim.volumeKey]) {
@@ -73,7 +70,7 @@ struct VolumeLedger {
     if claim.wasBound { return .impossible(.volumeMissing) }
     guard claim.volumeName.isEmpty, let storage = claim.storageClass(in: view),
       storage.waitsForConsumer
-    else { throw Obstacle(message: "pod has unbound immediate PersistentVolumeClaims") }
+    else { throw PlacementObstacle(message: "pod has unbound immediate PersistentVolumeClaims") }
     return .open(claim.matches(among: free), storage, capacity(of: storage))
   }
 

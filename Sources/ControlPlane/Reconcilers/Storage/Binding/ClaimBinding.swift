@@ -121,7 +121,10 @@ struct ClaimBinding {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.status.phase = "Bound"
     updated.status.accessModes = volume.spec.accessModes
-    if claim.phase != "Bound" { updated.status.capacity = volume.spec.capacity }
+    if claim.phase != "Bound" {
+      updated.status.capacity = volume.spec.capacity
+      updated.status.currentVolumeAttributesClassName = volume.spec.volumeAttributesClassName
+    }
     return updated.status == claim.status
       ? nil : .updateStatus(from: claim.object, to: updated.json)
   }

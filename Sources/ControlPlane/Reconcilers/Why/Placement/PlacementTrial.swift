@@ -30,6 +30,7 @@ struct PlacementTrial {
     (self.pod, self.applicant, self.snapshot, self.profile) = (pod, applicant, snapshot, profile)
     filters = NodeFilters(
       demands: applicant.demands, volumes: Self.volumes(of: pod, in: view),
+      devices: try? DeviceLedger(view).filter(for: pod),
       around: Neighbourhood(of: applicant, in: snapshot))
     let pinned = applicant.demands.pinnedNode.flatMap(snapshot.node)
     nodes = pinned.map { [$0] } ?? snapshot.nodes.sorted { $0.name < $1.name }

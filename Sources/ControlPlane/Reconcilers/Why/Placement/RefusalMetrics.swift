@@ -41,7 +41,8 @@ struct RefusalMetrics {
       let domains = filters.around.requiredNear.map { domain($0.topologyKey) }
       return "\(listed(domains)) has no pod matching the pod's affinity"
     case .unschedulable, .taint, .pinnedElsewhere, .claimInUse, .volumeAffinity, .volumeZone,
-      .volumeMissing, .noVolume, .noStorage, .volumeLimit, .spreadLabel:
+      .volumeMissing, .noVolume, .noStorage, .volumeLimit, .spreadLabel, .noDevices,
+      .claimElsewhere, .deviceSearch:
       return "the node has \(obstacle(refusal))"
     }
   }
@@ -100,6 +101,9 @@ extension Refusal {
     case .volumeAffinity, .volumeZone: "no access to the pod's volume"
     case .volumeMissing, .noVolume: "no volume for the pod's PVC"
     case .noStorage: "insufficient storage capacity for the pod's PVC"
+    case .noDevices: "too few free devices for the pod's ResourceClaims"
+    case .claimElsewhere: "no access to the devices of the pod's ResourceClaim"
+    case .deviceSearch(let reason): "no devices for the pod, because \(reason)"
     case .volumeLimit: "reached the CSI driver's volume limit"
     case .spreadLabel: "no label for the topologyKey of a topology spread constraint"
     case .spread: "too many matching pods for a topology spread constraint"

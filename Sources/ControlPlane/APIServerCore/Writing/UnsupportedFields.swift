@@ -1,0 +1,91 @@
+import Base
+import JSON
+import Objects
+
+/// The warnings about fields that Kubernetes' schema has and Keelson does not implement.
+enum UnsupportedFields {
+  /// A path in a spec, where `[]` stands for each element of a list, and the effect of setting it.
+  private typealias Row = (path: [Substring], effect: String)
+
+  private static func rows(_ paths: [String], _ effect: String) -> [Row] {
+    paths.map { ($0.split(byte: "."), effect) }
+  }
+
+  private static let ignored = "it has no effect"
+  private static let refused = "the pod will not start"
+  private static let contexts = [
+    "securityContext", "containers[].securityContext", "initContainers[].securityContext",
+  ]
+
+  /// `PodWarnings` has the volume types that Kubernetes has removed too.
+  private static let pod =
+    rows(
+      [
+        "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "fc", "flexVolume",
+        "gcePersistentDisk", "iscsi", "portworxVolume", "vsphereVolume",
+      ].map { "volumes[].\($0)" },
+      refused + "; use a CSI driver")
+    + rows(
+      [
+        "schedulingGroup", "volumes[].projected.sources[].clusterTrustBundle",
+        "volumes[].projected.sources[].podCertificate",
+      ], refused)
+    + rows(
+      contexts.map { $0 + ".windowsOptions" } + ["securityContext.seLinuxChangePolicy"], ignored)
+    + rows(contexts.map { $0 + ".seLinuxOptions" }, "containers get no SELinux labels")
+
+  private static let byKind: [Kind: [Row]] = [
+    .persistentVolumeClaim: rows(["resources.limits", "dataSourceRef.namespace"], ignored),
+    .deviceClass: rows(["extendedResourceName"], ignored),
+    .csiDriver: rows(
+      ["nodeAllocatableUpdatePeriodSeconds", "preventPodSchedulingIfMissing"], ignored),
+    .resourceSlice: rows(["devices[].nodeAllocatableResourceMappings"], ignored)
+      + rows(["devices[].allowMultipleAllocations"], "one claim at a time gets the whole device")
+      + rows(["devices[].bindingConditions"], "the device will not be allocated"),
+  ]
+
+  static func warnings(inPod spec: JSONObject, at place: String) -> [String] {
+    pod.flatMap { warnings(.object(spec), $0.path[...], at: place, $0.effect) }
+      + processDevices(in: CoreV1.PodSpec(spec), at: place)
+  }
+
+  private static func processDevices(in spec: CoreV1.PodSpec, at place: String) -> [String] {
+    guard
+      spec.runtimeClassName == "process" || spec.containers.contains(where: { $0.image == "none" })
+    else { return [] }
+    return spec.containers.enumerated().flatMap { index, container in
+      container.resources.limits.entries.filter { $0.name.contains(byte: "/") }.map {
+        "\(place).containers[\(index)].resources.limits[\($0.name)]: only counted; device plugins allocate no devices to host processes"
+      }
+    }
+  }
+
+  static func warnings(in object: JSONObject, of kind: Kind) -> [String] {
+    let evictions =
+      kind != .resourceSlice
+      ? []
+      : ResourceV1.ResourceSlice(object).spec.devices.enumerated()
+        .filter { $0.element.taints.contains { $0.effect == "NoExecute" } }
+        .map {
+          "spec.devices[\($0.offset)].taints: NoExecute acts like NoSchedule; no pods are evicted"
+        }
+    return (byKind[kind] ?? []).flatMap {
+      warnings(object["spec"], $0.path[...], at: "spec", $0.effect)
+    } + evictions
+  }
+
+  private static func warnings(
+    _ value: JSONValue?, _ path: ArraySlice<Substring>, at place: @autoclosure () -> String,
+    _ effect: String
+  ) -> [String] {
+    guard let value, ![.null, false, [:], []].contains(value) else { return [] }
+    guard let step = path.first else { return ["\(place()): not supported by Keelson; \(effect)"] }
+    guard step.hasSuffix("[]") else {
+      return warnings(value[String(step)], path.dropFirst(), at: "\(place()).\(step)", effect)
+    }
+    let name = String(step.dropLast(2))
+    return (value[name]?.array ?? []).enumerated().flatMap { index, element in
+      warnings(element, path.dropFirst(), at: "\(place()).\(name)[\(index)]", effect)
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import JSON
+import Objects
+
+/// Checks that several kinds share.
+extension Validator {
+  mutating func atMost(_ limit: Int, _ count: Int) {
+    if count > limit { report(.tooMany, value: String(count), "must have at most \(limit) items") }
+  }
+
+  mutating func atMost(_ limit: Int, _ field: String, of parent: JSONObject) {
+    within(field) { $0.atMost(limit, parent[field]?.array?.count ?? 0) }
+  }
+
+  /// Checks a list whose elements have unique DNS labels as names.
+  mutating func namedList(
+    _ field: String, of parent: JSONObject, atMost limit: Int,
+    _ body: (inout Validator, JSONObject) -> Void
+  ) {
+    guard parent[field]?.array?.count ?? 0 <= limit else { return atMost(limit, field, of: parent) }
+    var names: Set<String> = []
+    each(field, of: parent) { validator, element, _ in
+      let name = element["name"]?.string ?? ""
+      validator.invalid("name", name, NameSyntax.labelComplaints(name))
+      body(&validator, element)
+      if !names.insert(name).inserted { validator.duplicate(nil, name) }
+    }
+  }
+
+  mutating func requiredLabel(_ name: String, _ field: String = "name") {
+    if name.isEmpty {
+      required(field)
+    } else {
+      invalid(field, name, NameSyntax.labelComplaints(name))
+    }
+  }
+
+  mutating func requiredTexts(_ fields: [String], of parent: JSONObject) {
+    for field in fields where (parent[field]?.string ?? "").isEmpty { required(field) }
+  }
+
+  /// Returns the one field that is set, and reports an error if there is no such field.
+  mutating func exactlyOne(of fields: [String], in parent: JSONObject) -> String? {
+    let set = fields.filter { parent[$0]?.isNull == false }
+    guard set.count != 1 else { return set[0] }
+    let detail = "must have exactly one of " + fields.map { "`\($0)`" }.joined(separator: ", ")
+    if set.isEmpty {
+      required(nil, detail)
+    } else {
+      invalid(nil, set.joined(separator: ", "), detail)
+    }
+    return nil
+  }
+
+  mutating func immutableValue(_ field: String, of object: JSONObject, replacing old: JSONObject) {
+    guard object[field] != old[field] else { return }
+    report(.invalid, field, value: object[field]?.text() ?? "null", "field is immutable")
+  }
+
+  static func isIdentifier(_ name: String) -> Bool {
+    name.first?.isNumber == false
+      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+  }
+}

@@ -1,0 +1,114 @@
+import Base
+import CEL
+import JSON
+import Objects
+
+/// resource.k8s.io/v1 ResourceSlice.
+extension Validator {
+  private static let nodeFields = ["nodeName", "nodeSelector", "allNodes"]
+
+  mutating func resourceSlice(_ object: JSONObject) {
+    let spec = ResourceV1.ResourceSlice(object).spec
+    within("spec") { validator in
+      validator.driverName("driver", spec.driver)
+      validator.poolName("pool.name", spec.pool.name)
+      validator.within("pool") { $0.nonnegative("generation", of: spec.pool.json) }
+      if spec.pool.resourceSliceCount <= 0 {
+        validator.invalid(
+          "pool.resourceSliceCount", spec.pool.resourceSliceCount, "must be greater than zero")
+      }
+      validator.nodeSelection(of: spec.json, by: Self.nodeFields + ["perDeviceNodeSelection"])
+      validator.namedList("sharedCounters", of: spec.json, atMost: 8) { validator, set in
+        if set["counters"]?.object?.isEmpty != false { validator.required("counters") }
+      }
+      validator.namedList("devices", of: spec.json, atMost: 128) {
+        $0.device(ResourceV1.Device($1), selectsNodes: spec.perDeviceNodeSelection == true)
+      }
+    }
+  }
+
+  mutating func resourceSliceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    let (spec, before) = (ResourceV1.ResourceSlice(object).spec, ResourceV1.ResourceSlice(old).spec)
+    within("spec") { validator in
+      for field in ["driver", "nodeName"] {
+        validator.immutable(field, of: spec.json, replacing: before.json)
+      }
+      validator.within("pool") {
+        $0.immutable("name", of: spec.pool.json, replacing: before.pool.json)
+      }
+    }
+  }
+
+  mutating func poolName(_ field: String, _ name: String) {
+    guard !name.isEmpty else { return required(field) }
+    if name.utf8.count > 253 { return report(.tooLong, field, "may not be more than 253 bytes") }
+    for part in name.split(byte: "/", omittingEmptySubsequences: false).map(String.init) {
+      invalid(field, part, NameSyntax.subdomainComplaints(part))
+    }
+  }
+
+  /// Checks the name of an attribute or a capacity: an identifier, optionally after a domain.
+  mutating func attributeName(_ name: String, needsDomain: Bool = false) {
+    let parts = name.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
+    guard parts.count == 2 || parts.count == 1 && !needsDomain, let id = parts.last else {
+      return invalid(nil, name, "must have the form DOMAIN/NAME")
+    }
+    if parts.count == 2 { driverName(nil, parts[0]) }
+    if id.utf8.count > 32 { report(.tooLong, nil, "may not be more than 32 bytes") }
+    if !Self.isIdentifier(id) { invalid(nil, id, "must be a C identifier") }
+  }
+
+  private mutating func nodeSelection(of json: JSONObject, by fields: [String]) {
+    for field in fields where json[field] == false {
+      report(.invalid, field, value: "false", "must be true or absent")
+    }
+    _ = exactlyOne(of: fields, in: JSONObject(json.members.filter { $0.value != false }))
+    subdomain("nodeName", of: json)
+    ifObject("nodeSelector", of: json) { validator, selector in
+      validator.nodeSelector(selector)
+      guard let terms = selector["nodeSelectorTerms"], terms.array?.count ?? 0 > 1 else { return }
+      validator.report(
+        .invalid, "nodeSelectorTerms", value: terms.text(), "must have exactly one term")
+    }
+  }
+
+  private mutating func device(_ device: ResourceV1.Device, selectsNodes: Bool) {
+    let (attributes, capacity) = (device.attributes?.members ?? [], device.capacity?.members ?? [])
+    if attributes.count + capacity.count > 32 {
+      invalid(
+        nil, Int64(attributes.count + capacity.count),
+        "must have at most 32 attributes and capacities")
+    }
+    for (field, members) in [("attributes", attributes), ("capacity", capacity)] {
+      for member in members {
+        within("\(field)[\(member.name.truncated())]") { validator in
+          validator.attributeName(member.name)
+          if field == "attributes" { validator.attribute(member.value.object ?? JSONObject()) }
+        }
+      }
+    }
+    atMost(16, "taints", of: device.json)
+    each("taints", of: device.json) { validator, taint, _ in
+      validator.labelName("key", of: taint)
+      validator.requiredOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: taint)
+    }
+    atMost(2, "consumesCounters", of: device.json)
+    guard !selectsNodes else { return nodeSelection(of: device.json, by: Self.nodeFields) }
+    if Self.nodeFields.contains(where: { device.json[$0] != nil }) {
+      invalid(nil, device.name, "may select nodes only if the slice has perDeviceNodeSelection")
+    }
+  }
+
+  private mutating func attribute(_ attribute: JSONObject) {
+    guard ["bool", "int", "string", "version"].count(where: { attribute[$0] != nil }) == 1 else {
+      return report(
+        .invalid, value: JSONValue.object(attribute).text(), "must have exactly one value")
+    }
+    for field in ["string", "version"] where attribute[field]?.string?.utf8.count ?? 0 > 64 {
+      report(.tooLong, field, "may not be more than 64 bytes")
+    }
+    if let version = attribute["version"]?.string, SemanticVersion(version) == nil {
+      invalid("version", version, "must be a semantic version")
+    }
+  }
+}

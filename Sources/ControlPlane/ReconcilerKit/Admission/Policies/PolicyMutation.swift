@@ -1,0 +1,76 @@
+import Base
+import CEL
+public import JSON
+public import Objects
+import Schemas
+
+/// One entry of a MutatingAdmissionPolicy's `mutations`.
+public struct PolicyMutation: Sendable {
+  public let expression: AdmissionExpression
+  private let isJSONPatch: Bool
+
+  init(_ json: JSONValue, _ scope: ExpressionScope) {
+    isJSONPatch = json["patchType"] == "JSONPatch"
+    let text = json[isJSONPatch ? "jsonPatch" : "applyConfiguration"]?["expression"]?.string ?? ""
+    let type = CEL.ValueType.object(name: isJSONPatch ? "JSONPatch" : "Object", fields: [:])
+    expression = AdmissionExpression(
+      text, scope, results: isJSONPatch ? [.list(type), .list(.dyn), .dyn] : [type, .dyn])
+  }
+
+  /// Returns the mutated object. `inputs` must have been made of `object`.
+  public func apply(
+    to object: JSONObject, of kind: Kind, _ inputs: ExpressionInputs, in policy: Policy
+  )
+    throws(ExpressionFailure) -> JSONObject
+  {
+    var run = ExpressionRun(
+      inputs, variables: policy.variables, budget: ExpressionRun.Budget.binding)
+    let value = try run.value(of: expression)
+    let change: JSONValue
+    do {
+      change = try value.json()
+    } catch {
+      throw ExpressionFailure(text: error.description)
+    }
+    let result = try isJSONPatch ? patch(object, by: change) : merge(change, into: object, of: kind)
+    let type = kind.isCustom ? nil : Schema.kubernetes.type(of: kind)
+    // Otherwise a misspelled field, such as a security setting, would be dropped silently.
+    if let type, let pruned = result.object.map({ SchemaCheck.pruned($0, type: type) }),
+      pruned != result.object, SchemaCheck.pruned(object, type: type) == object
+    {
+      throw ExpressionFailure(text: "the mutation sets a field that \(kind.name) does not have")
+    }
+    do {
+      return try WebhookPatch.decode(result, replacing: object, of: kind)
+    } catch {
+      throw ExpressionFailure(text: error.message)
+    }
+  }
+
+  private func patch(_ object: JSONObject, by operations: JSONValue) throws(ExpressionFailure)
+    -> JSONValue
+  {
+    do {
+      return try JSONPatch(operations).apply(to: .object(object))
+    } catch {
+      // A failed `test` operation makes the patch conditional.
+      if case .failed(_, .testFailed) = error { return .object(object) }
+      throw ExpressionFailure(text: "the JSON patch does not apply: \(error)")
+    }
+  }
+
+  private func merge(_ change: JSONValue, into object: JSONObject, of kind: Kind)
+    throws(ExpressionFailure) -> JSONValue
+  {
+    guard let configuration = change.object else {
+      throw ExpressionFailure(text: "the expression must evaluate to an Object")
+    }
+    do {
+      return .object(try ApplyConfiguration.merge(configuration, into: object, of: kind))
+    } catch {
+      throw ExpressionFailure(
+        text: "an apply configuration cannot change the atomic field \(error.path); use a JSONPatch"
+      )
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import Objects
+import ReconcilerKit
+
+/// A metric of the type `Pods`, `Object` or `External`.
+struct CustomMetric {
+  let subject: MetricSource.Subject
+  /// The target in thousandths.
+  let target: Int64
+  /// Whether the target is for each replica, and not for the value as a whole.
+  let isAverage: Bool
+  private let spec: AutoscalingV2.MetricSpec
+  private let identifier: AutoscalingV2.MetricIdentifier
+  private let source: Result<MetricSource, MetricSource.Failure>
+
+  /// Returns nil for a metric of another type.
+  init?(_ spec: AutoscalingV2.MetricSpec, of scaled: UsageRequest, in view: ClusterView) {
+    let wanted: AutoscalingV2.MetricTarget
+    if spec.type == "Pods", let pods = spec.pods {
+      (subject, identifier, wanted) = (.pods(scaled.selector), pods.metric, pods.target)
+    } else if spec.type == "Object", let object = spec.object {
+      (subject, identifier, wanted) = (
+        .object(object.describedObject), object.metric, object.target
+      )
+    } else if spec.type == "External", let external = spec.external {
+      (subject, identifier, wanted) = (.external, external.metric, external.target)
+    } else {
+      return nil
+    }
+    self.spec = spec
+    isAverage = wanted.averageValue != nil && (wanted.type != "Value" || wanted.value == nil)
+    target = max(1, (isAverage ? wanted.averageValue : wanted.value)?.milliValue ?? 0)
+    source = Result { [identifier, subject] () throws(MetricSource.Failure) in
+      try MetricSource(identifier, of: subject, in: scaled.namespace, view)
+    }
+  }
+
+  /// Nil if the metric cannot be read.
+  var path: String? { (try? source.get())?.path }
+
+  /// The metric's name in conditions and events.
+  var title: String {
+    "\(spec.object?.describedObject.kind ?? spec.type.lowercased()) metric \(identifier.name)"
+  }
+
+  func failure(_ cause: String) -> AutoscalerFailure {
+    AutoscalerFailure(
+      "FailedGet\(spec.type)Metric", "unable to get metric \(identifier.name): \(cause)")
+  }
+
+  func values(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128] {
+    do throws(MetricSource.Failure) {
+      return try source.get().values(in: outcome)
+    } catch {
+      throw failure(error.text)
+    }
+  }
+
+  /// Returns an entry of `status.currentMetrics`.
+  func status(milli: Int64) -> AutoscalingV2.MetricStatus {
+    let current = AutoscalingV2.MetricValueStatus {
+      if isAverage {
+        $0.averageValue = Quantity(milli: milli)
+      } else {
+        $0.value = Quantity(milli: milli)
+      }
+    }
+    var status = AutoscalingV2.MetricStatus { $0.type = spec.type }
+    switch subject {
+    case .pods: status.pods = .init { ($0.metric, $0.current) = (identifier, current) }
+    case .external: status.external = .init { ($0.metric, $0.current) = (identifier, current) }
+    case .object(let object):
+      status.object = .init {
+        ($0.metric, $0.current, $0.describedObject) = (identifier, current, object)
+      }
+    }
+    return status
+  }
+}

@@ -1,0 +1,81 @@
+import Objects
+import ReconcilerKit
+
+/// A resource.k8s.io/v1 ResourceClaim, and the writes that allocate and release it.
+struct ResourceClaim {
+  let object: StoredObject
+
+  /// Keeps a claim until its devices are free.
+  static let finalizer = "resource.kubernetes.io/delete-protection"
+  private static let consumersMax = 256
+
+  init(_ object: StoredObject) {
+    self.object = object
+  }
+
+  /// Returns the claim of a pod's entry, or the reason why the pod cannot use it.
+  static func find(
+    _ entry: PodResourceClaim, of pod: StoredObject, read: (ObjectKey) -> StoredObject?
+  )
+    throws(PlacementObstacle) -> ResourceClaim
+  {
+    guard let name = entry.claim else {
+      throw PlacementObstacle(
+        message:
+          "waiting for a ResourceClaim to be created from the template \"\(entry.template ?? "")\"")
+    }
+    guard let object = PodSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
+    else {
+      throw PlacementObstacle(message: "resourceclaim \"\(name)\" not found")
+    }
+    let claim = ResourceClaim(object)
+    if let reason = claim.obstacle(to: pod, as: entry) {
+      throw PlacementObstacle(message: "resourceclaim \"\(name)\" \(reason)")
+    }
+    return claim
+  }
+
+  private var view: ResourceV1.ResourceClaim { ResourceV1.ResourceClaim(object) }
+  var devices: ResourceV1.DeviceClaim { view.spec.devices }
+  var allocation: ResourceV1.AllocationResult? { view.status.allocation }
+  var consumers: [ResourceV1.ResourceClaimConsumerReference] { view.status.reservedFor }
+  var isProtected: Bool { object.meta.finalizers.contains(Self.finalizer) }
+
+  func isReserved(for pod: StoredObject) -> Bool { consumers.contains { $0.uid == pod.meta.uid } }
+
+  /// Returns the end of a sentence that says why the pod cannot use the claim; nil if it can.
+  func obstacle(to pod: StoredObject, as entry: PodResourceClaim) -> String? {
+    if entry.template != nil, object.meta.controller?.uid != pod.meta.uid {
+      return "was not created for this pod"
+    }
+    if isReserved(for: pod) { return nil }
+    if object.meta.isBeingDeleted { return "is being deleted" }
+    return consumers.count < Self.consumersMax ? nil : "is used by \(Self.consumersMax) other pods"
+  }
+
+  var protection: Intent {
+    var updated = view
+    updated.metadata.finalizers.append(Self.finalizer)
+    return .update(from: object, to: updated.json)
+  }
+
+  /// Returns the write that reserves the claim for a pod, and allocates it if it has no devices yet.
+  func reservation(for pod: StoredObject, allocating result: ResourceV1.AllocationResult? = nil)
+    -> Intent
+  {
+    var updated = view
+    updated.status.allocation = allocation ?? result
+    updated.status.reservedFor.append(
+      .init { ($0.resource, $0.name, $0.uid) = ("pods", pod.meta.name, pod.meta.uid) })
+    return .updateStatus(from: object, to: updated.json)
+  }
+
+  /// Returns the write that removes a consumer. The devices become free with the last one, unless
+  /// another program has allocated them.
+  func release(by uid: String) -> Intent {
+    var updated = view
+    updated.status.reservedFor.removeAll { $0.uid == uid }
+    if updated.status.reservedFor.isEmpty, isProtected { updated.status = .empty }
+    return .updateStatus(from: object, to: updated.json)
+  }
+}

@@ -1,0 +1,137 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// Creates the ResourceClaims of pods from templates, and frees the devices of claims that no pod
+/// uses any more.
+///
+///     created --> finalizer --> allocated and reserved --> deallocated --> finalizer removed
+///                 (by the scheduler)                       (by this reconciler)
+public struct ResourceClaimReconciler: Reconciler {
+  public let name = "resource-claim"
+  public let eventSource = "resource_claim"
+  public let electsLeader = true
+  public let collections: [Collection] = .of([.event, .pod, .resourceClaim, .resourceClaimTemplate])
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let object = new ?? old, let key = object.objectKey, key.kind != .event else { return [] }
+    let keys: [StoreKey] =
+      if key.kind != .pod {
+        [object.key] + view.members(of: .users(ofClaim: key)).map(\.key)
+      } else {
+        (object.pod?.resourceClaims.isEmpty == false ? [object.key] : [])
+          + (old?.resourceClaimKeys ?? []).map(StoreKey.object)
+          + view.members(of: .reservedClaims(pod: key)).map(\.key)
+      }
+    return keys.map(WorkKey.key)
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.object(let key)) = key, let object = view[key] else { return .nothing }
+    // Each collection has its own watch, so an object that seems absent may only be late.
+    guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
+    switch key.kind {
+    case .pod: return Self.provide(for: object, in: view, &context.random)
+    case .resourceClaim: return Self.release(ResourceClaim(object), in: view)
+    default: return .nothing
+    }
+  }
+
+  public func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard case .key(let key) = key, let pod = view[key], pod.pod != nil else { return .nothing }
+    return Self.failure(of: pod, rejection.message, in: view)
+  }
+
+  private static func failure(of pod: StoredObject, _ message: String, in view: ClusterView) -> Plan
+  {
+    .telling([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
+  }
+
+  // MARK: - Pods
+
+  /// Takes the next step for the first entry that needs one. Each step leads to another plan.
+  private static func provide(for pod: StoredObject, in view: ClusterView, _ random: inout PRNG)
+    -> Plan
+  {
+    guard let facts = pod.pod, !facts.hasEnded, !pod.meta.isBeingDeleted else { return .nothing }
+    for entry in facts.resourceClaims {
+      let key = entry.claim.flatMap { PodSources.key(.resourceClaim, $0, in: pod.meta.namespace) }
+      if let claim = key.flatMap({ view[$0] }).map(ResourceClaim.init) {
+        // A pod that was created with a nodeName never reaches the scheduler.
+        guard !facts.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
+          claim.obstacle(to: pod, as: entry) == nil
+        else { continue }
+        return Plan([Step([claim.reservation(for: pod)], guards: [.exists(pod)])])
+      }
+      guard let name = entry.template, key.map({ view.isUnreadable(.object($0)) }) != true else {
+        continue
+      }
+      guard
+        let template = PodSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace).flatMap(
+          { view[$0] })
+      else {
+        return failure(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
+      }
+      let claim = ObjectNames.generated("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
+      return Plan([creation(of: claim, from: template, for: entry, of: pod)])
+    }
+    return .nothing
+  }
+
+  /// Creates the claim and records its name in one transaction, so that a crash leaves no duplicate.
+  private static func creation(
+    of name: String, from template: StoredObject, for entry: PodResourceClaim, of pod: StoredObject
+  ) -> Step {
+    let template = ResourceV1.ResourceClaimTemplate(template).spec
+    var claim = ResourceV1.ResourceClaim { $0.spec = template.spec }
+    claim.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (name, pod.meta.namespace)
+      ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
+      $0.annotations["resource.kubernetes.io/pod-claim-name"] = entry.name
+      $0.ownerReferences = pod.asController
+    }
+    var updated = CoreV1.Pod(pod)
+    updated.status.resourceClaimStatuses.removeAll { $0.name == entry.name }
+    updated.status.resourceClaimStatuses.append(
+      .init { ($0.name, $0.resourceClaimName) = (entry.name, name) })
+    return Step([.create(.resourceClaim, claim.json), .updateStatus(from: pod, to: updated.json)])
+  }
+
+  // MARK: - Claims
+
+  private static func release(_ claim: ResourceClaim, in view: ClusterView) -> Plan {
+    let (object, meta) = (claim.object, claim.object.meta)
+    let consumers = claim.consumers
+    for consumer in consumers where consumer.apiGroup.isEmpty && consumer.resource == "pods" {
+      guard let key = PodSources.key(.pod, consumer.name, in: meta.namespace),
+        !view.isUnreadable(.object(key)),
+        view[key].map({ $0.meta.uid != consumer.uid || isDone($0) }) ?? true
+      else { continue }
+      return Plan([Step([claim.release(by: consumer.uid)], guards: [.asSeen(key, in: view)])])
+    }
+    guard consumers.isEmpty else { return .nothing }
+    if claim.isProtected {
+      if claim.allocation != nil {
+        return meta.isBeingDeleted ? Plan([Step([claim.release(by: "")])]) : .nothing
+      }
+      // The scheduler adds the finalizer before it allocates.
+      let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
+      guard meta.isBeingDeleted || users.allSatisfy(isDone) else { return .nothing }
+      return Plan([Step([.free(object, of: ResourceClaim.finalizer)])])
+    }
+    guard !meta.isBeingDeleted, let owner = meta.controller.flatMap({ view.object(uid: $0.uid) }),
+      owner.pod != nil, isDone(owner)
+    else { return .nothing }
+    return Plan([Step([.delete(object, DeleteOptions())])])
+  }
+
+  /// Returns whether the pod will never run again.
+  private static func isDone(_ pod: StoredObject) -> Bool {
+    pod.pod?.hasEnded == true || pod.meta.isBeingDeleted && pod.pod?.node.isEmpty == true
+  }
+}

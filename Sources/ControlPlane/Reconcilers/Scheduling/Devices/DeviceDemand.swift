@@ -1,0 +1,67 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// One way to satisfy a request of a claim, with its selectors compiled.
+struct DeviceDemand {
+  /// The request's name, or `request/subrequest`.
+  let name: String
+  /// The number of devices; nil for all that match.
+  let count: Int?
+  let hasAdminAccess: Bool
+  let tolerations: [ResourceV1.DeviceToleration]
+  let classConfig: [ResourceV1.DeviceClassConfiguration]
+  private let capacity: ResourceList
+  private let selectors: [DeviceSelector]
+
+  /// Returns the alternatives of a request, the preferred one first.
+  static func options(for request: ResourceV1.DeviceRequest, in view: ClusterView)
+    throws(PlacementObstacle) -> [DeviceDemand]
+  {
+    if let exact = request.exactly { return [try Self(exact, named: request.name, in: view)] }
+    return try request.firstAvailable.map { option throws(PlacementObstacle) in
+      try Self(.init(option.json), named: "\(request.name)/\(option.name)", in: view)
+    }
+  }
+
+  private init(_ request: ResourceV1.ExactDeviceRequest, named name: String, in view: ClusterView)
+    throws(PlacementObstacle)
+  {
+    guard let object = view[ObjectKey(.deviceClass, name: request.deviceClassName)] else {
+      throw PlacementObstacle(
+        message: "request \(name): deviceclass \"\(request.deviceClassName)\" not found")
+    }
+    let deviceClass = ResourceV1.DeviceClass(object).spec
+    self.name = name
+    count = request.allocationMode == "All" ? nil : Int(max(1, request.count))
+    (hasAdminAccess, tolerations) = (request.adminAccess == true, request.tolerations)
+    (classConfig, capacity) = (deviceClass.config, request.capacity?.requests ?? .empty)
+    do {
+      selectors = try (deviceClass.selectors + request.selectors).map {
+        selector throws(DeviceSelector.Failure) in
+        try DeviceSelector(selector.cel?.expression ?? "")
+      }
+    } catch {
+      throw PlacementObstacle(message: "request \(name): \(error.text)")
+    }
+  }
+
+  /// Returns whether a list of request names covers this demand. An empty list covers all.
+  func isCovered(by names: [String]) -> Bool {
+    names.isEmpty || names.contains { $0 == name || name.hasPrefix(bytes: $0 + "/") }
+  }
+
+  func selects(_ device: OfferedDevice) throws(DeviceSelector.Failure) -> Bool {
+    for selector in selectors where try !selector.matches(device.input) { return false }
+    return capacity.entries.allSatisfy { name, wanted in
+      Quantity(json: device.view.capacity?[name]?["value"]).map { $0 >= wanted } ?? false
+    }
+  }
+
+  func tolerates(_ device: OfferedDevice) -> Bool {
+    device.view.taints.compactMap { Taint(CoreV1.Taint($0.json)) }.allSatisfy { taint in
+      tolerations.contains { Toleration(CoreV1.Toleration($0.json)).tolerates(taint) }
+    }
+  }
+}

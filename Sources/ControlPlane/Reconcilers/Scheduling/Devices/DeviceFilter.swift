@@ -1,0 +1,125 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The filter that tells on which nodes a pod can have the devices of its ResourceClaims.
+final class DeviceFilter {
+  let claims: [ResourceClaim]
+  /// The allocation of each claim that has one, also if this plan has made it.
+  private let allocations: [ResourceV1.AllocationResult?]
+  private let requests: [DeviceSearch.Request]
+  private let inventory: DeviceInventory
+  private let usage: DeviceUsage
+  private var searches: [String: Result<DeviceSearch, Refusal>] = [:]
+
+  init(
+    _ claims: [ResourceClaim], allocations: [ResourceV1.AllocationResult?], usage: DeviceUsage,
+    inventory: DeviceInventory, view: ClusterView
+  ) throws(PlacementObstacle) {
+    var requests: [DeviceSearch.Request] = []
+    for (index, claim) in claims.enumerated() where allocations[index] == nil {
+      for request in claim.devices.requests {
+        guard requests.count < DeviceSearch.podMax else {
+          throw PlacementObstacle(
+            message: "the pod's claims have more than \(DeviceSearch.podMax) requests")
+        }
+        let options = try DeviceDemand.options(for: request, in: view)
+        requests.append(
+          .init(claim: index, options: options, constraints: claim.devices.constraints))
+      }
+    }
+    (self.claims, self.allocations, self.requests) = (claims, allocations, requests)
+    (self.inventory, self.usage) = (inventory, usage)
+  }
+
+  func refusal(by node: NodeState) -> Refusal? {
+    if case .failure(let refusal) = search(on: node) { refusal } else { nil }
+  }
+
+  /// Returns the allocation of each claim on a node, and the usage after it; nil if there is none.
+  func outcome(on node: NodeState) -> (
+    allocations: [ResourceV1.AllocationResult], usage: DeviceUsage
+  )? {
+    guard case .success(let search) = search(on: node) else { return nil }
+    let results = claims.indices.map { index in
+      allocations[index]
+        ?? Self.allocation(
+          of: search.picks.filter { $0.claim == index }, for: claims[index], on: node.name)
+    }
+    return (results, search.usage)
+  }
+
+  private func search(on node: NodeState) -> Result<DeviceSearch, Refusal> {
+    if let known = searches[node.name] { return known }
+    let result = Result { () throws(Refusal) in
+      for selector in allocations.compactMap(\.?.nodeSelector)
+      where !selector.nodeSelectorTerms.contains(where: { NodeTerm($0).matches(node.meta) }) {
+        throw .claimElsewhere
+      }
+      var search = DeviceSearch(for: requests, on: node.meta, in: inventory, after: usage)
+      try search.run()
+      return search
+    }
+    searches[node.name] = result
+    return result
+  }
+
+  private static func allocation(
+    of picks: [DeviceSearch.Pick], for claim: ResourceClaim, on node: String
+  ) -> ResourceV1.AllocationResult {
+    var allocation = ResourceV1.AllocationResult.empty
+    allocation.devices.results = picks.map { pick in
+      .init {
+        ($0.request, $0.tolerations) = (pick.demand.name, pick.demand.tolerations)
+        ($0.driver, $0.pool, $0.device) = (
+          pick.device.id.driver, pick.device.id.pool, pick.device.id.name
+        )
+        $0.adminAccess = pick.demand.hasAdminAccess ? true : nil
+      }
+    }
+    var seen: Set<String> = []
+    let demands = picks.map(\.demand).filter { seen.insert($0.name).inserted }
+    let ofClasses = demands.flatMap { demand in
+      demand.classConfig.map { config in
+        ResourceV1.DeviceAllocationConfiguration {
+          ($0.source, $0.requests, $0.opaque) = ("FromClass", [demand.name], config.opaque)
+        }
+      }
+    }
+    let own = claim.devices.config.filter { config in
+      config.requests.isEmpty || demands.contains { $0.isCovered(by: config.requests) }
+    }
+    allocation.devices.config =
+      ofClasses
+      + own.map { config in
+        .init {
+          ($0.source, $0.requests, $0.opaque) = ("FromClaim", config.requests, config.opaque)
+        }
+      }
+    allocation.nodeSelector = term(for: picks.map(\.device), on: node).map { term in
+      .init { $0.nodeSelectorTerms = [term] }
+    }
+    return allocation
+  }
+
+  /// Returns the term for the nodes that can use all of the devices; nil if every node can.
+  private static func term(for devices: [OfferedDevice], on node: String) -> CoreV1
+    .NodeSelectorTerm?
+  {
+    if devices.contains(where: { $0.node != nil || $0.view.bindsToNode == true }) {
+      return .init {
+        $0.matchFields = [
+          .init { ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [node]) }
+        ]
+      }
+    }
+    var joined = CoreV1.NodeSelectorTerm.empty
+    for term in devices.compactMap(\.term) {
+      joined.matchExpressions += term.matchExpressions.filter {
+        !joined.matchExpressions.contains($0)
+      }
+      joined.matchFields += term.matchFields.filter { !joined.matchFields.contains($0) }
+    }
+    return joined.isEmpty ? nil : joined
+  }
+}

@@ -1,0 +1,135 @@
+import Objects
+import ReconcilerKit
+
+/// The devices and counters that one plan has handed out so far.
+struct DeviceUsage {
+  fileprivate var devices: Set<OfferedDevice.ID> = []
+  fileprivate var counters: [OfferedDevice.ID: Int128] = [:]
+}
+
+/// A backtracking search for the devices of a pod's unallocated claims on one node.
+struct DeviceSearch {
+  private(set) var picks: [Pick] = []
+  private(set) var usage: DeviceUsage
+  private let requests: [Request]
+  private let devices: [OfferedDevice]
+  private let freeCounters: [OfferedDevice.ID: Int128]
+  /// The devices that each demand selects, by the request's index and the demand's name.
+  private var selected: [Int: [String: [OfferedDevice]]] = [:]
+  private var stepsLeft = 100_000
+
+  /// A request of the claim with the index `claim`.
+  struct Request {
+    let claim: Int
+    let options: [DeviceDemand]
+    let constraints: [ResourceV1.DeviceConstraint]
+  }
+
+  struct Pick {
+    let claim: Int
+    let demand: DeviceDemand
+    let device: OfferedDevice
+  }
+
+  /// The API's limit for one claim.
+  private static let devicesPerClaimMax = 32
+  /// The limit for a pod's requests and for its devices. It bounds the recursion.
+  static let podMax = 128
+
+  init(
+    for requests: [Request], on node: ObjectMeta, in inventory: DeviceInventory,
+    after usage: DeviceUsage
+  ) {
+    (self.requests, self.usage, devices) = (requests, usage, inventory.devices(on: node))
+    freeCounters = inventory.freeCounters
+  }
+
+  /// Fills `picks`, or throws the reason why the node cannot satisfy the requests.
+  mutating func run() throws(Refusal) {
+    guard try satisfy(from: 0) else { throw .noDevices }
+  }
+
+  private mutating func satisfy(from index: Int) throws(Refusal) -> Bool {
+    guard index < requests.count else { return true }
+    for demand in requests[index].options {
+      let all = try selection(of: demand, at: index)
+      let usable = all.filter { demand.tolerates($0) && (demand.hasAdminAccess || !$0.isAllocated) }
+      guard !all.isEmpty else { continue }
+      if try pick(demand.count ?? all.count, of: usable[...], for: demand, at: index) {
+        return true
+      }
+    }
+    return false
+  }
+
+  private mutating func selection(of demand: DeviceDemand, at index: Int) throws(Refusal)
+    -> [OfferedDevice]
+  {
+    if let known = selected[index]?[demand.name] { return known }
+    var found: [OfferedDevice] = []
+    for device in devices {
+      do {
+        if try demand.selects(device) { found.append(device) }
+      } catch {
+        throw .deviceSearch("a selector of the request \(demand.name) failed: \(error.text)")
+      }
+    }
+    selected[index, default: [:]][demand.name] = found
+    return found
+  }
+
+  /// Picks `count` more devices for a demand, and then satisfies the later requests.
+  private mutating func pick(
+    _ count: Int, of candidates: ArraySlice<OfferedDevice>, for demand: DeviceDemand, at index: Int
+  ) throws(Refusal) -> Bool {
+    guard count > 0 else { return try satisfy(from: index + 1) }
+    let request = requests[index]
+    let siblings = picks.filter { $0.claim == request.claim }
+    guard count <= min(Self.devicesPerClaimMax - siblings.count, Self.podMax - picks.count) else {
+      return false
+    }
+    var rest = candidates.filter {
+      isFree($0, for: demand) && fits($0, demand, request, beside: siblings)
+    }[...]
+    while rest.count >= count, let device = rest.popFirst() {
+      stepsLeft -= 1 + candidates.count
+      guard stepsLeft > 0 else { throw .deviceSearch("there are too many combinations to try") }
+      let before = usage
+      if !demand.hasAdminAccess {
+        usage.devices.insert(device.id)
+        usage.counters.merge(device.consumption, uniquingKeysWith: +)
+      }
+      picks.append(Pick(claim: request.claim, demand: demand, device: device))
+      if try pick(count - 1, of: rest, for: demand, at: index) { return true }
+      picks.removeLast()
+      usage = before
+    }
+    return false
+  }
+
+  private func isFree(_ device: OfferedDevice, for demand: DeviceDemand) -> Bool {
+    demand.hasAdminAccess
+      || !usage.devices.contains(device.id)
+        && device.consumption.allSatisfy {
+          usage.counters[$0, default: 0] + $1 <= freeCounters[$0] ?? -1
+        }
+  }
+
+  /// Returns whether the device meets the claim's constraints, together with its other devices.
+  private func fits(
+    _ device: OfferedDevice, _ demand: DeviceDemand, _ request: Request, beside siblings: [Pick]
+  ) -> Bool {
+    guard !siblings.contains(where: { $0.device.id == device.id }) else { return false }
+    return request.constraints.allSatisfy { constraint in
+      let names = constraint.requests
+      guard demand.isCovered(by: names),
+        let attribute = constraint.matchAttribute ?? constraint.distinctAttribute
+      else { return true }
+      return device.input.shares(attribute, with: device.input)
+        && siblings.filter { $0.demand.isCovered(by: names) }.allSatisfy {
+          device.input.shares(attribute, with: $0.device.input)
+            == (constraint.matchAttribute != nil)
+        }
+    }
+  }
+}

@@ -1,0 +1,36 @@
+public import Objects
+public import ReconcilerKit
+
+/// Removes the finalizer of a deleted VolumeAttributesClass once no volume or claim refers to it.
+public struct AttributesClassProtection: Reconciler {
+  public let name = "volumeattributesclass-protection"
+  public let electsLeader = true
+  public let collections: [Collection] = .of([
+    .persistentVolume, .persistentVolumeClaim, .volumeAttributesClass,
+  ])
+
+  private static let finalizer = "kubernetes.io/vac-protection"
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    view.objects(.volumeAttributesClass).filter(\.meta.isBeingDeleted).map { .key($0.key) }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(let key) = key, let object = view[key], object.meta.isBeingDeleted else {
+      return .nothing
+    }
+    let isUsed = [Kind.persistentVolume, .persistentVolumeClaim].contains { kind in
+      view.contains(kind) { user in
+        // A volume has the same field in its spec.
+        let claim = CoreV1.PersistentVolumeClaim(user)
+        return [
+          claim.spec.volumeAttributesClassName, claim.status.currentVolumeAttributesClassName,
+          claim.status.modifyVolumeStatus?.targetVolumeAttributesClassName,
+        ].contains(object.meta.name)
+      }
+    }
+    return isUsed ? .nothing : StorageProtection.free(object, of: Self.finalizer, in: view)
+  }
+}

@@ -1,0 +1,41 @@
+import Base
+public import JSON
+public import Objects
+
+/// Merges a partial object as server-side apply does, but without field managers.
+public enum ApplyConfiguration {
+  /// The error for a configuration that would replace an atomic list, map or struct, and so lose
+  /// the parts that it does not name.
+  public struct AtomicField: Error {
+    public let path: String
+  }
+
+  public static func merge(_ configuration: JSONObject, into object: JSONObject, of kind: Kind)
+    throws(AtomicField) -> JSONObject
+  {
+    let walk = FieldWalk(shapes: .of(kind))
+    let shape = walk.shapes.shape(of: kind)
+    try check(.object(configuration), shape, at: "", walk)
+    return walk.merged(configuration, into: object, shape)
+  }
+
+  private static func check(
+    _ value: JSONValue, _ shape: MergeShape, at path: String, _ walk: FieldWalk
+  )
+    throws(AtomicField)
+  {
+    switch (walk.inside(shape, value), value) {
+    case (.members(let fields, let rest), .object(let object)):
+      for member in object.members {
+        let shape = fields?.shape(of: member.name) ?? rest
+        try check(member.value, shape, at: "\(path).\(member.name)", walk)
+      }
+    case (.elements(_, let element), .array(let values)):
+      for (index, value) in values.enumerated() {
+        try check(value, element, at: "\(path)[\(index)]", walk)
+      }
+    case (_, .object), (_, .array): if case .leaf = shape { throw AtomicField(path: path) }
+    case (_, .null), (_, .bool), (_, .number), (_, .string): break
+    }
+  }
+}
