@@ -12,6 +12,7 @@ final class APIServerClient {
   var onResponse: (_ method: String, _ status: Int?) -> Void = { _, _ in }
   private let loop: EventLoop
   private let logger: Logger
+  private let node: String
   /// Each has a connection of its own, so that no token waits for an Event or a review.
   private let clients: (tokens: HTTPClient, events: HTTPClient, reviews: HTTPClient)?
   private let servers: [HTTPClient.Server]
@@ -23,6 +24,7 @@ final class APIServerClient {
   init(_ configuration: AgentConfiguration, loop: EventLoop, logger: Logger) {
     self.loop = loop
     self.logger = logger
+    node = configuration.node
     servers = configuration.apiServers?.endpoints.map { .init($0) } ?? []
     clients = configuration.apiServers.map { servers in
       func client() -> HTTPClient { HTTPClient(loop: loop, settings: servers.settings) }
@@ -85,6 +87,14 @@ final class APIServerClient {
       case .failure(let error):
         completion(.failure(HostFailure("no API server is responding: \(error)")))
       }
+    }
+  }
+
+  /// Keeps pods from being scheduled to the devices of a driver that has left the node.
+  func deleteResourceSlices(of driver: String) {
+    send(DRADriver.withdrawal(of: driver, from: node), by: clients?.events) { [logger] outcome in
+      if case .success(let response) = outcome, response.status == .ok { return }
+      logger.warn("failed to delete the ResourceSlices of a removed driver", ["driver": driver])
     }
   }
 

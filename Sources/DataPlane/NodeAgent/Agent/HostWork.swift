@@ -4,6 +4,7 @@ import NodeAgentCore
 struct HostWork: Sendable {
   let network: PodNetwork
   var externalVolumes: ExternalVolumes?
+  var claims: ClaimPreparer?
 
   func take(_ step: HostStep, in folder: PodDirectory) -> HostStep.Answer {
     do throws(HostFailure) {
@@ -35,6 +36,7 @@ struct HostWork: Sendable {
     case .volumes:
       try VolumeDirectories(folder).remove()
       try externalVolumes?.unmount(folder)
+      try claims?.release(folder)
     case .sandbox: try PodSandbox(folder).remove()
     }
   }

@@ -101,7 +101,9 @@ final class PrerequisiteRunner {
           logger: logger.named("plugins"))
       }
       plugins.onChange = { [weak self] in self?.onPluginsChange() }
-      (startedPlugins, work.externalVolumes) = (plugins, plugins.volumes)
+      (startedPlugins, work.externalVolumes, work.claims) = (
+        plugins, plugins.volumes, plugins.claims
+      )
       return plugins
     }
   }
@@ -123,6 +125,11 @@ final class PrerequisiteRunner {
       case .failure(let failure): answer(.mounted(request, failure: failure))
       }
     case .measure(let request): startedPlugins?.measure(request) { answer(.measured(request, $0)) }
+    case .files(let container, let files):
+      loop.offload(
+        to: makers,
+        { Result { () throws(HostFailure) in try EnvironmentFile.read(files, of: folder) } },
+        completion: { answer(.files(container: container, $0)) })
     case .devices(let request):
       let finish = { answer(.devices(container: request.container, $0)) }
       guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }
@@ -159,7 +166,8 @@ final class PrerequisiteRunner {
       case .makeSandbox, .attachNetwork, .writeVolumes: makers
       case .measureStorage, .remove: cleaners
       }
-    if step == .remove(.volumes), MountRecords(of: folder).exists {
+    if step == .remove(.volumes), MountRecords(of: folder).exists || ClaimPreparer.hasClaims(folder)
+    {
       switch plugins() {
       case .success(let plugins): pool = plugins.workers
       case .failure(let failure): return completion(.failed(failure))

@@ -20,11 +20,12 @@ final class DeviceAllocator: Sendable {
     (self.node, self.kubelet, self.plugins, self.client) = (node, kubelet, plugins, client)
   }
 
-  /// Prepares the devices for one start of a container.
-  func allocate(_ request: DeviceRequest, for pod: PodDirectory) throws(HostFailure)
+  /// Prepares the devices for one start of a container. `cdiDevices` come from its claims.
+  func allocate(_ request: DeviceRequest, cdiDevices: [String], for pod: PodDirectory)
+    throws(HostFailure)
     -> ContainerEdits
   {
-    var edits = ContainerEdits()
+    var edits = cdiDevices.isEmpty ? ContainerEdits() : try Self.readSpecs().edits(for: cdiDevices)
     for resource in plugins.resources.intersection(request.counts.keys).sorted() {
       let allocation = try lock.with { _ throws(HostFailure) -> DeviceAllocation in
         try self.allocation(of: resource, request, for: pod)

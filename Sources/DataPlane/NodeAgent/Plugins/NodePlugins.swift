@@ -4,14 +4,15 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// Runs the pod operations that depend on other systems: NFS servers, CSI drivers and device
-/// plugins. Use it only on the loop's thread.
+/// Runs the pod operations that depend on other systems: NFS servers, CSI and DRA drivers, and
+/// device plugins. Use it only on the loop's thread.
 final class NodePlugins {
   /// Called when the drivers or the devices have changed.
   var onChange: () -> Void = {} {
     didSet { (registry.onChange, watches.onChange) = (onChange, onChange) }
   }
   let volumes: ExternalVolumes
+  let claims: ClaimPreparer
   /// Each operation may wait for minutes, so there are enough threads for all pods of a node.
   let workers: WorkerPool
   private let devices: DevicePlugins
@@ -38,6 +39,8 @@ final class NodePlugins {
       client: client, registry: LoopBound(registry, on: loop),
       apiServer: LoopBound(apiServer, on: loop))
     volumes = ExternalVolumes(node, kubelet: kubelet, services: services)
+    claims = ClaimPreparer(node, client: client, registry: LoopBound(registry, on: loop))
+    registry.onDriverGone = { apiServer.deleteResourceSlices(of: $0) }
     registration = try DeviceRegistration(
       kubelet, plugins: devices, workers: workers, loop: loop, logger: logger)
     try registry.start()
@@ -77,9 +80,12 @@ final class NodePlugins {
     _ request: DeviceRequest, for pod: PodDirectory,
     completion: @escaping (Result<ContainerEdits, HostFailure>) -> Void
   ) {
-    run(
-      { [allocator] () throws(HostFailure) in try allocator.allocate(request, for: pod) },
-      then: completion)
+    let work: @Sendable () throws(HostFailure) -> ContainerEdits = {
+      [allocator, claims] () throws(HostFailure) in
+      try allocator.allocate(
+        request, cdiDevices: claims.prepare(request.claims.get(), for: pod), for: pod)
+    }
+    run(work, then: completion)
   }
 
   private func run<Value: Sendable>(

@@ -7,6 +7,8 @@ import NodeAgentCore
 /// socket is removed. Use it only on the loop's thread.
 final class PluginRegistry {
   var onChange: () -> Void = {}
+  /// Called for a DRA driver that has been gone for longer than a restart takes.
+  var onDriverGone: (String) -> Void = { _ in }
   private let kubelet: KubeletDirectory
   private let client: PluginClient
   private let devices: DevicePlugins
@@ -29,9 +31,17 @@ final class PluginRegistry {
   private enum State {
     case registering(failures: Int)
     case failed(failures: Int, retryAt: Instant)
-    /// The driver is nil for a device plugin.
-    case registered(CSIDriver?)
+    case registered(Plugin)
   }
+
+  private enum Plugin {
+    case csi(CSIDriver)
+    case dra(DRADriver)
+    case device
+  }
+
+  /// The kubelet waits as long.
+  private static let driverRestartTime = Duration.seconds(30)
 
   private static let backoff = RestartBackoff(base: .milliseconds(250), longest: .seconds(120))
 
@@ -59,12 +69,28 @@ final class PluginRegistry {
   var csiDrivers: [String: CSIDriver]? {
     guard initial.isEmpty else { return nil }
     var drivers: [String: CSIDriver] = [:]
-    let ordered = sockets.sorted { $0.key.modifiedNanoseconds < $1.key.modifiedNanoseconds }
-    for case (_, .registered(let driver?)) in ordered { drivers[driver.name] = driver }
+    for case .csi(let driver) in plugins { drivers[driver.name] = driver }
     return drivers
   }
 
-  /// Finds a driver, after the initial sockets have been tried.
+  /// The registered plugins, oldest first.
+  private var plugins: [Plugin] {
+    sockets.sorted { $0.key.modifiedNanoseconds < $1.key.modifiedNanoseconds }.compactMap {
+      if case .registered(let plugin) = $0.value { plugin } else { nil }
+    }
+  }
+
+  private var draDrivers: [String: DRADriver] {
+    plugins.reduce(into: [:]) { if case .dra(let driver) = $1 { $0[driver.name] = driver } }
+  }
+
+  /// Finds a DRA driver, after the initial sockets have been tried.
+  func draDriver(named name: String, completion: @escaping (DRADriver?) -> Void) {
+    if initial.isEmpty { return completion(draDrivers[name]) }
+    waiters.append { [weak self] in completion(self?.draDrivers[name]) }
+  }
+
+  /// Finds a CSI driver, after the initial sockets have been tried.
   func driver(named name: String, completion: @escaping (CSIDriver?) -> Void) {
     if let csiDrivers { return completion(csiDrivers[name]) }
     waiters.append { [weak self] in completion(self?.csiDrivers?[name]) }
@@ -74,7 +100,13 @@ final class PluginRegistry {
     guard watch != nil else { return }
     let found = Set(find(in: kubelet.onHost(KubeletPath.registry), depth: 0))
     let hasRemoved = !found.isSuperset(of: sockets.keys)
+    let before = Set(draDrivers.keys)
     sockets = sockets.filter { found.contains($0.key) }
+    for name in before.subtracting(draDrivers.keys) {
+      _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
+        if let self, watch != nil, draDrivers[name] == nil { onDriverGone(name) }
+      }
+    }
     var next: Instant?
     for socket in found {
       switch sockets[socket] {
@@ -114,7 +146,7 @@ final class PluginRegistry {
   private func register(_ socket: Registration, failures: Int) {
     sockets[socket] = .registering(failures: failures)
     let (client, kubelet, devices) = (client, kubelet, devices)
-    let work: @Sendable () -> Result<CSIDriver?, HostFailure> = {
+    let work: @Sendable () -> Result<Plugin, HostFailure> = {
       Result { () throws(HostFailure) in
         try PluginRegistry.handshake(at: socket.path, client, kubelet, devices)
       }
@@ -123,12 +155,12 @@ final class PluginRegistry {
       to: workers, { work() }, completion: { [weak self] in self?.finish(socket, $0) })
   }
 
-  private func finish(_ socket: Registration, _ result: Result<CSIDriver?, HostFailure>) {
+  private func finish(_ socket: Registration, _ result: Result<Plugin, HostFailure>) {
     let isLastInitial = initial.remove(socket) != nil && initial.isEmpty
     var isRegistered = false
     switch (sockets[socket], result) {
-    case (.registering, .success(let driver)):
-      (sockets[socket], isRegistered) = (.registered(driver), true)
+    case (.registering, .success(let plugin)):
+      (sockets[socket], isRegistered) = (.registered(plugin), true)
       logger.info("registered a plugin", ["socket": socket.path])
     case (.registering(let failures), .failure(let failure)):
       let delay = Self.backoff.delay(streak: failures + 1)
@@ -148,18 +180,20 @@ final class PluginRegistry {
   /// Asks a plugin what it is, and tells it the result. Blocks the thread.
   private static func handshake(
     at socket: String, _ client: PluginClient, _ kubelet: KubeletDirectory, _ devices: DevicePlugins
-  ) throws(HostFailure) -> CSIDriver? {
+  ) throws(HostFailure) -> Plugin {
     let response = try client.send(PluginInfo.call, to: socket)
-    var driver: CSIDriver?
+    var plugin = Plugin.device
     do throws(HostFailure) {
       let info = try PluginInfo(response)
       let endpoint = info.endpoint.isEmpty ? socket : kubelet.onHost(info.endpoint)
       switch info.kind {
       case .device: try devices.connect(resource: info.name, socket: endpoint)
+      case .dra: plugin = .dra(DRADriver(info, socket: endpoint))
       case .csi:
-        driver = try CSIDriver(
-          name: info.name, socket: endpoint, info: client.send(CSIDriver.infoCall, to: endpoint),
-          capabilities: client.send(CSIDriver.capabilitiesCall, to: endpoint))
+        plugin = .csi(
+          try CSIDriver(
+            name: info.name, socket: endpoint, info: client.send(CSIDriver.infoCall, to: endpoint),
+            capabilities: client.send(CSIDriver.capabilitiesCall, to: endpoint)))
       }
     } catch {
       // A registrar exits when it is notified of a failure, so its response is not needed.
@@ -167,6 +201,6 @@ final class PluginRegistry {
       throw error
     }
     try client.send(PluginInfo.notification(of: nil), to: socket)
-    return driver
+    return plugin
   }
 }

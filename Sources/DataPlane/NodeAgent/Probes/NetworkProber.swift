@@ -1,3 +1,4 @@
+import Objects
 import Base
 import Crypto
 import EventLoop
@@ -64,7 +65,8 @@ final class NetworkProber {
     }
     let isHook = [.postStart, .preStop].contains(call.purpose)
     if fields["user-agent"] == nil {
-      fields.append("user-agent", isHook ? "kube-lifecycle/1.33" : "kube-probe/1.33")
+      fields.append(
+        "user-agent", Bytes("kube-\(isHook ? "lifecycle" : "probe")/\(KubernetesVersion.short)"))
     }
     if fields["accept"] == nil { fields.append("accept", "*/*") }
     // An empty value is how a probe asks to go without one of these two.

@@ -87,7 +87,7 @@ extension AgentCore {
     }
     switch event {
     case .host(.done), .mounted: volumes.podsChanged(now: turn.now)
-    case .host, .pulling, .image, .token, .measured, .devices: break
+    case .host, .pulling, .image, .token, .measured, .devices, .files: break
     }
     withSupplies(of: uid, &turn) { pod, look in pod.supplies.take(event, &look) }
     plan(uid, &turn)

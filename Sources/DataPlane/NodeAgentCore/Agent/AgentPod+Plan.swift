@@ -35,11 +35,10 @@ extension AgentPod {
       for case .prepare(let container, let attempt) in effects { due[container] = attempt }
       if isToRun, needsGround { fetchImages(of: setup, due: due, &turn) }
       if let ground = view.ground {
-        for recipe in setup.recipes where due[recipe.name] != nil {
-          if let request = setup.deviceRequest(of: recipe), let attempt = due[recipe.name] {
-            supplies.allocate(request, attempt: attempt, &turn)
-          }
-          view.prepared[recipe.name] = spec(of: recipe, in: setup, on: ground, node)
+        for recipe in setup.recipes {
+          guard let attempt = due[recipe.name] else { continue }
+          supplies.prepare(recipe, in: setup, attempt: attempt, &turn)
+          view.prepared[recipe.name] = spec(of: recipe, in: setup, on: ground, node, &turn)
         }
       }
       if !view.prepared.isEmpty { effects = node.planner.plan(view, now: turn.now) }
@@ -63,7 +62,7 @@ extension AgentPod {
 
   private mutating func spec(
     of recipe: ContainerRecipe, in setup: PodSetup, on ground: PodPlanner.ReadySandbox,
-    _ node: Surroundings
+    _ node: Surroundings, _ turn: inout PrerequisiteStep
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
       // A node goes on without the store: the container is started as it was the last time.
@@ -76,6 +75,6 @@ extension AgentPod {
     var reading = node.reading
     reading.sources = sources.variables
     reading.addresses.own = ground.addresses
-    return supplies.spec(of: recipe, in: setup, reading: reading)
+    return supplies.spec(of: recipe, in: setup, reading: reading, &turn)
   }
 }

@@ -308,7 +308,7 @@ struct AgentPod: Sendable {
     let name = container.name
     guard case .exited(let exit) = container.state, attemptsSeen[name] != exit.attempt,
       runtime == .containers, isToRun, let pod, let order = orders?[name],
-      order.isRepeated(after: exit, by: pod.restartPolicy(of: name)),
+      order.isRepeated(after: exit, by: pod.restartRules(of: name)),
       backoff.delay(streak: order.streak(before: exit, backoff)) > .zero
     else { return nil }
     let place = "\(pod.name)_\(pod.namespace)(\(uid))"
@@ -439,7 +439,7 @@ struct AgentPod: Sendable {
     var report = PodReport(
       uid: uid, name: pod?.name ?? outline.name, namespace: pod?.namespace ?? outline.namespace,
       desiredRevision: desired?.revision ?? 0, status: status)
-    report.hasMounts = !supplies.host.isBare && pod?.setup?.volumes.externalMounts.isEmpty == false
+    report.hasMounts = !supplies.host.isBare && pod?.setup?.dependsOnDrivers == true
     if desired?.isGone == false { report.staticPod = manifest }
     return report
   }

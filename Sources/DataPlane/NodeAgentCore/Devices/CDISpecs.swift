@@ -37,7 +37,7 @@ public struct CDISpecs: Sendable {
     }
   }
 
-  func edits(for names: [String]) throws(HostFailure) -> ContainerEdits {
+  public func edits(for names: [String]) throws(HostFailure) -> ContainerEdits {
     var edits = ContainerEdits()
     var files: Set<String> = []
     for name in names {

@@ -1,13 +1,14 @@
 public import Base
 import JSON
 
-/// The extended resources that one container asks for. Those without a device plugin are only
-/// counted.
+/// The extended resources and ResourceClaims of one container. Resources without a device plugin
+/// are only counted.
 public struct DeviceRequest: Hashable, Sendable {
   public let container: String
   public let counts: [String: Int]
   /// The init containers that end before this container starts. It can reuse their devices.
   let predecessors: Set<String>
+  public var claims: Result<[ClaimUse], HostFailure> = .success([])
 }
 
 /// The devices of one resource that a container has. A pod's allocations are stored on the node

@@ -56,6 +56,7 @@ public struct HollowHost: Sendable {
       event = .token(request, failure.map(Result.failure) ?? .success(token))
     case .mount(let request): event = .mounted(request, failure: failure)
     case .measure(let request): event = .measured(request, nil)
+    case .files(let container, _): event = .files(container: container, .success([:]))
     case .devices(let request):
       event = .devices(
         container: request.container, failure.map(Result.failure) ?? .success(ContainerEdits()))

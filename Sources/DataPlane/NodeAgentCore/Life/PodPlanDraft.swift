@@ -61,6 +61,7 @@ struct PodPlanDraft {
       guard enterGround(graceSeconds: pod.gracePeriodSeconds) else { return }
       if orders.sandbox != nil, view.resizeRefusal == nil { orders.resources = setup.resources }
     }
+    if standing.restartsAll(pod), !resetAll(pod) { return }
     for spec in due(pod, isOver: isOver) { converge(spec, of: pod) }
     runEphemeral(pod, isOver: isOver)
     drop(notIn: pod)
@@ -96,6 +97,16 @@ struct PodPlanDraft {
     orders.sandbox = ground.sandbox
     orders.addresses = ground.addresses
     orders.admittedAt = orders.admittedAt ?? view.admittedAt
+    return true
+  }
+
+  /// Kills all containers, and then marks them to start again in order. Returns false until then.
+  private mutating func resetAll(_ pod: Pod) -> Bool {
+    let indices = (pod.initContainers + pod.containers).compactMap { index(of: $0.name) }
+    let running = indices.filter { !standing.hasEnded(orders.containers[$0]) }
+    for index in running { halt(index, graceSeconds: 0) }
+    guard running.isEmpty else { return false }
+    for index in indices { orders.containers[index].reset() }
     return true
   }
 
@@ -155,7 +166,8 @@ struct PodPlanDraft {
       // Its work may have gone with the sandbox, as in a volume in memory.
       let isVoid =
         !standing.isOfPresentSandbox(spec.name) && pod.initContainers.contains(spec)
-      let isRepeated = order.isRepeated(after: exit, by: pod.restartPolicy(of: spec.name))
+        && !order.isReset
+      let isRepeated = order.isRepeated(after: exit, by: pod.restartRules(of: spec.name))
       if isVoid || (isChanged && (isRepeated || recipe == nil)) {
         start(spec, of: pod)
       } else if isRepeated {

@@ -33,11 +33,11 @@ struct PodStanding {
   }
 
   /// How a container ended for good; nil where it has not, or was never ordered.
-  private func lastExit(of container: String, policy: Pod.RestartPolicy) -> ContainerExit? {
+  private func lastExit(of container: String, rules: RestartRules) -> ContainerExit? {
     guard let order = orders?[container], case .exited(let exit) = position(of: order) else {
       return nil
     }
-    return order.isRepeated(after: exit, by: policy) ? nil : exit
+    return order.isRepeated(after: exit, by: rules) ? nil : exit
   }
 
   /// Whether a container was last ordered for the sandbox that the pod has now; false where it was
@@ -52,22 +52,34 @@ struct PodStanding {
 
   /// Whether an init container has succeeded, and need not run again.
   func hasDoneItsWork(_ container: String) -> Bool {
-    isOfPresentSandbox(container) && lastExit(of: container, policy: .onFailure) != nil
+    isOfPresentSandbox(container)
+      && lastExit(of: container, rules: RestartRules(policy: .onFailure)) != nil
   }
 
   /// Every container has ended for good, or an init container that is not started again has failed.
   func isOver(_ pod: Pod) -> Bool {
     let haveEnded = pod.containers.allSatisfy { spec in
-      lastExit(of: spec.name, policy: pod.restartPolicy) != nil
+      lastExit(of: spec.name, rules: pod.restartRules(of: spec.name)) != nil
     }
     return haveEnded || cannotBegin(pod)
   }
 
   /// Whether an init container has failed that is not started again.
   func cannotBegin(_ pod: Pod) -> Bool {
-    guard pod.restartPolicy == .never else { return false }
-    return pod.initContainers.contains { spec in
-      !pod.isSidecar(spec.name) && lastExit(of: spec.name, policy: .never)?.isFailure == true
+    pod.initContainers.contains { spec in
+      !pod.isSidecar(spec.name)
+        && lastExit(of: spec.name, rules: pod.restartRules(of: spec.name))?.isFailure == true
+    }
+  }
+
+  /// Whether a container has exited with a code that restarts all containers.
+  func restartsAll(_ pod: Pod) -> Bool {
+    (orders?.containers ?? []).contains { order in
+      guard pod.traits[order.spec.name]?.restartRules.isEmpty == false,
+        isOfPresentSandbox(order.spec.name),
+        !order.isCalledOff, case .exited(let exit) = position(of: order)
+      else { return false }
+      return pod.restartRules(of: order.spec.name).restartsPod(after: exit)
     }
   }
 }

@@ -89,7 +89,7 @@ extension AgentPod {
     else { return [] }
     let names = (record?.containers ?? []).compactMap { container -> String? in
       guard case .exited(let exit) = container.state else { return nil }
-      return pod.restartPolicy(of: container.name).restarts(after: exit) ? container.name : nil
+      return pod.restartRules(of: container.name).restarts(after: exit) ? container.name : nil
     }
     return Set(names)
   }

@@ -75,13 +75,17 @@ public struct CSIDriver: Hashable, Sendable {
     _ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String],
     tokens: [TokenRequest: AccountToken]
   ) -> PluginCall {
-    Self.call(
+    var (context, secrets) = (volume.context, secrets)
+    for (key, value) in volume.entry(for: tokens) {
+      if volume.sendsTokensAsSecrets { secrets[key] = value } else { context[key] = value }
+    }
+    return Self.call(
       "NodePublishVolume",
       [
         1: .string(volume.id.handle), 2: .map(volume.use?.publishContext ?? [:]),
         3: .string(stagingPath(of: volume, mount) ?? ""), 4: .string(mount.target),
         5: capability(volume, mount), 6: .flag(mount.isReadOnly), 7: .map(secrets),
-        8: .map(volume.context(tokens: tokens)),
+        8: .map(context),
       ])
   }
 

@@ -3,14 +3,18 @@ import Base
 /// A plugin's description of itself (k8s.io/kubelet pluginregistration/v1).
 public struct PluginInfo: Equatable, Sendable {
   public let kind: Kind
-  /// The name of the CSI driver, or of the device plugin's resource.
+  /// The name of the driver, or of the device plugin's resource.
   public let name: String
   /// The path of the plugin's socket; empty if that is the registration socket.
   public let endpoint: String
 
+  /// The API version to use.
+  let version: String
+
   public enum Kind: String, Sendable {
     case csi = "CSIPlugin"
     case device = "DevicePlugin"
+    case dra = "DRAPlugin"
   }
 
   public static let call = PluginCall(
@@ -23,15 +27,17 @@ public struct PluginInfo: Equatable, Sendable {
     }
     (self.kind, name, endpoint) = (kind, response.string(2), response.string(3))
     let versions = response.strings(4)
-    let isSupported = versions.contains { version in
-      kind == .device
-        ? version == DevicePlugin.version
-        : (version.removingPrefix("v") ?? version).split(byte: ".").first == "1"
-    }
-    guard isSupported else {
+    let version =
+      switch kind {
+      case .csi: versions.first { ($0.removingPrefix("v") ?? $0).split(byte: ".").first == "1" }
+      case .device: versions.first { $0 == DevicePlugin.version }
+      case .dra: DRADriver.versions.first(where: versions.contains)
+      }
+    guard let version else {
       throw HostFailure(
         "none of the plugin's API versions is supported: \(versions.joined(separator: ", "))")
     }
+    self.version = version
   }
 
   /// Returns the call that tells a plugin the result of its registration.

@@ -4,12 +4,14 @@ import JSON
 /// later versions of Kubernetes add. Each reader does the same for the fields below its own.
 enum ContainerFields {
   private static let ofPod = ProcessFields.ofPod.union([
-    "dnsConfig", "dnsPolicy", "hostAliases", "hostUsers", "resources", "securityContext",
+    "dnsConfig", "dnsPolicy", "hostAliases", "hostUsers", "hostnameOverride", "resourceClaims",
+    "resources", "securityContext",
     "setHostnameAsFQDN", "volumes",
   ])
 
   private static let ofContainer = ProcessFields.ofContainer.union([
-    "lifecycle", "securityContext", "stdin", "stdinOnce", "targetContainerName", "tty",
+    "lifecycle", "restartPolicyRules", "securityContext", "stdin", "stdinOnce",
+    "targetContainerName", "tty",
     "volumeDevices", "volumeMounts",
   ])
 

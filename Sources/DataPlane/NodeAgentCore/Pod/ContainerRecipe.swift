@@ -39,7 +39,14 @@ struct ContainerRecipe: Sendable {
     }
   }
 
-  private var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
+  var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
+
+  /// The files from which the container's variables are read.
+  var environmentFiles: [EnvironmentFile] {
+    Set(container.env.compactMap(\.valueFrom?.fileKeyRef).map(EnvironmentFile.init)).sorted {
+      ($0.volume, $0.path) < ($1.volume, $1.path)
+    }
+  }
 
   /// Whether its `resizePolicy` wants a new attempt for the change from these resources to its own.
   func restarts(toResizeFrom old: ContainerResources) -> Bool {

@@ -1,3 +1,4 @@
+import Objects
 public import Base
 
 /// What the agent knows of a container beside the process that its pod's supervisor runs.
@@ -11,6 +12,9 @@ public struct ContainerTraits: Equatable, Sendable {
   public var isAwaited = false
   /// An init container with `restartPolicy: Always`: it goes on beside the others.
   public var isSidecar = false
+  /// Overrides the pod's policy.
+  var restartPolicy: Pod.RestartPolicy?
+  var restartRules: [CoreV1.ContainerRestartRule] = []
   /// Until it has succeeded, no other probe is asked.
   @IndirectOptional public var startup: Probe?
   @IndirectOptional public var readiness: Probe?

@@ -66,6 +66,14 @@ struct FieldSource {
       guard let reader = source[name].ifPresent else { continue }
       return try entry(reader, of: kind)
     }
+    if let selector = CoreV1.EnvVarSource(value: source.value).fileKeyRef, let files = reading.files
+    {
+      let file = EnvironmentFile(selector)
+      let value = try file.value(of: selector.key, in: files[file] ?? Bytes())
+      guard value == nil, selector.optional != true else { return value }
+      throw .absent(
+        "couldn't find key \(selector.key) in \(file.path) in the volume \(file.volume)")
+    }
     if reading.isHollow || reading.isAdopted { return nil }
     let field = reference(in: source)
     throw .notHonoured(fields: [source.path + (field.map { "." + $0 } ?? "")])

@@ -61,12 +61,18 @@ public struct Pod: Equatable, Sendable {
   /// Names of the init containers that go on beside the others, in order.
   public var sidecars: [String] { initContainers.map(\.name).filter(isSidecar) }
 
-  /// When a container is started again, as long as the pod is not over.
-  func restartPolicy(of container: String) -> RestartPolicy {
-    if isSidecar(container) { return .always }
-    if ephemeralContainers.contains(where: { $0.name == container }) { return .never }
-    let isInitial = initContainers.contains { $0.name == container }
-    return isInitial && restartPolicy == .always ? .onFailure : restartPolicy
+  /// Returns the conditions under which a container is started again while the pod runs.
+  func restartRules(of container: String) -> RestartRules {
+    if ephemeralContainers.contains(where: { $0.name == container }) {
+      return RestartRules(policy: .never)
+    }
+    var policy = traits[container]?.restartPolicy ?? restartPolicy
+    if isSidecar(container) {
+      policy = .always
+    } else if policy == .always, initContainers.contains(where: { $0.name == container }) {
+      policy = .onFailure
+    }
+    return RestartRules(policy: policy, rules: traits[container]?.restartRules ?? [])
   }
 
   /// `spec.restartPolicy`, spelled as Kubernetes spells it.

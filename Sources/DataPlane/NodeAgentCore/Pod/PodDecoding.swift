@@ -13,6 +13,8 @@ public struct PodReading: Equatable, Sendable {
   public var started: [String: [EnvironmentVariable]] = [:]
   /// What the ConfigMaps and Secrets hold that were found; nil before they were read.
   public var sources: [ObjectKey: [String: Bytes]]?
+  /// The files that the container's variables are read from; nil for a process of the host.
+  var files: EnvironmentFile.Contents?
   public var node = ""
   public var clusterDomain = "cluster.local"
   public var securityModules = SecurityModules()
@@ -196,6 +198,8 @@ private struct ContainerList {
       let policy = try reader["restartPolicy"].text()
       own.isSidecar = areInitial && policy == "Always"
       own.isContained = !isProcess
+      own.restartPolicy = policy.flatMap(Pod.RestartPolicy.init)
+      own.restartRules = container.restartPolicyRules
       own.isAwaited =
         container.stdinOnce && ["", "Always"].contains(source.object.spec.restartPolicy)
       try add(own, named: spec.name, by: reader)

@@ -59,13 +59,24 @@ final class PodSetup: Sendable {
     }
   }
 
-  /// Returns nil for a container without extended resources.
+  /// Whether a driver or an NFS server has to release something when the pod ends.
+  var dependsOnDrivers: Bool { !volumes.externalMounts.isEmpty || hasResourceClaims }
+
+  private var hasResourceClaims: Bool { !CoreV1.Pod(value: desired).spec.resourceClaims.isEmpty }
+
+  func needsDevices(_ recipe: ContainerRecipe) -> Bool {
+    !recipe.deviceCounts.isEmpty || hasResourceClaims
+  }
+
+  /// Returns nil for a container that needs no devices.
   func deviceRequest(of recipe: ContainerRecipe) -> DeviceRequest? {
-    guard !recipe.deviceCounts.isEmpty else { return nil }
+    guard needsDevices(recipe) else { return nil }
     let earlier = CoreV1.Pod(value: desired).spec.initContainers.prefix { $0.name != recipe.name }
     return DeviceRequest(
       container: recipe.name, counts: recipe.deviceCounts,
-      predecessors: Set(earlier.filter { $0.restartPolicy != "Always" }.map(\.name)))
+      predecessors: Set(earlier.filter { $0.restartPolicy != "Always" }.map(\.name)),
+      claims: Result { () throws(HostFailure) in try ClaimUse.all(of: recipe.container, in: desired)
+      })
   }
 
   func fields(for reading: PodReading) -> FieldSource {

@@ -4,7 +4,7 @@ import Objects
 
 /// Everything that a pod's containers need before they begin, and how far it has come.
 ///
-///     images, devices ---------------------------\
+///     images, devices, env files ----------------\
 ///     sandbox --> network --------\               +--> the spec of an attempt
 ///     tokens, ConfigMaps, Secrets --+--> volumes --/
 ///     NFS and CSI mounts ----------/
@@ -16,7 +16,8 @@ struct PodPrerequisites: Sendable {
   private var tokens: [TokenRequest: TokenPrerequisite] = [:]
   /// The NFS and CSI volumes by their mount points.
   private(set) var mounts: [String: (request: MountRequest, state: MountPrerequisite)] = [:]
-  private var devices: [String: DevicePrerequisite] = [:]
+  private var devices: [String: AttemptPrerequisite<ContainerEdits>] = [:]
+  private var files: [String: AttemptPrerequisite<EnvironmentFile.Contents>] = [:]
   /// The volumes' files, or why there are none; nil where they have to be worked out.
   private var contents: Result<VolumeContents, PodError>?
   /// Why a container's spec could not be made at the last try.
@@ -59,7 +60,7 @@ struct PodPrerequisites: Sendable {
     guard !mounts.values.contains(where: \.state.isMounting),
       !devices.values.contains(where: \.isUnderWay)
     else { return }
-    (mounts, devices) = ([:], [:])
+    (mounts, devices, files) = ([:], [:], [:])
     host.remove(&turn)
   }
 
@@ -156,28 +157,38 @@ struct PodPrerequisites: Sendable {
     images[recipe.name]?.advance(request, &turn)
   }
 
-  /// Allocates the devices for an attempt.
-  mutating func allocate(_ request: DeviceRequest, attempt: Int, _ turn: inout PrerequisiteStep) {
-    let known = devices[request.container]
-    if known?.attempt != attempt, known?.isUnderWay != true {
-      devices[request.container] = DevicePrerequisite(attempt: attempt)
+  /// Allocates the devices for an attempt, and reads the files that have its variables.
+  mutating func prepare(
+    _ recipe: ContainerRecipe, in setup: PodSetup, attempt: Int, _ turn: inout PrerequisiteStep
+  ) {
+    let name = recipe.name
+    if let request = setup.deviceRequest(of: recipe) {
+      devices[name] = AttemptPrerequisite(attempt: attempt, continuing: devices[name])
+      devices[name]?.advance(.devices(request), &turn)
     }
-    devices[request.container]?.advance(request, &turn)
+    guard case let wanted = recipe.environmentFiles, !wanted.isEmpty else { return }
+    files[name] = AttemptPrerequisite(attempt: attempt, continuing: files[name])
+    files[name]?.advance(.files(container: name, wanted), &turn)
   }
 
   /// The spec of the attempt whose image was fetched last; nil while that is not here, or where
   /// `obstacles` says why there is none.
   mutating func spec(
-    of recipe: ContainerRecipe, in setup: PodSetup, reading: PodReading
+    of recipe: ContainerRecipe, in setup: PodSetup, reading: PodReading,
+    _ turn: inout PrerequisiteStep
   ) -> ContainerSpec? {
-    guard let image = images[recipe.name]?.image,
-      let edits = recipe.deviceCounts.isEmpty ? ContainerEdits() : devices[recipe.name]?.edits
+    var reading = reading
+    reading.files = files[recipe.name].map(\.value) ?? [:]
+    guard let image = images[recipe.name]?.image, reading.files != nil,
+      let edits = setup.needsDevices(recipe) ? devices[recipe.name]?.value : ContainerEdits()
     else { return nil }
     do throws(PodError) {
       refusals[recipe.name] = nil
       return try recipe.spec(image: image, edits: edits, in: setup, reading: reading)
     } catch {
       refusals[recipe.name] = WaitingReason(error, of: .containers)
+      // A sidecar may still write the file.
+      files[recipe.name]?.reject(because: error.message, &turn)
       return nil
     }
   }
@@ -186,6 +197,7 @@ struct PodPrerequisites: Sendable {
   var obstacles: [String: WaitingReason] {
     images.compactMapValues(\.obstacle).merging(refusals) { image, _ in image }
       .merging(devices.compactMapValues(\.obstacle)) { other, _ in other }
+      .merging(files.compactMapValues(\.obstacle)) { other, _ in other }
   }
 
   // MARK: - Answers
@@ -204,7 +216,9 @@ struct PodPrerequisites: Sendable {
     case .measured(let request, let stats):
       mounts[request.target]?.state.measured(stats, now: turn.now)
     case .devices(let container, let result):
-      devices[container]?.take(result, for: container, &turn)
+      devices[container]?.take(result, for: container, reason: "FailedAllocateDevices", &turn)
+    case .files(let container, let result):
+      files[container]?.take(result, for: container, reason: "Failed", &turn)
     case .token(let request, let answer):
       tokens[request]?.take(answer, to: request, at: turn.moment)
       switch answer {

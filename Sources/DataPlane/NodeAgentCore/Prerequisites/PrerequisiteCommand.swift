@@ -10,6 +10,7 @@ public indirect enum PrerequisiteCommand: Hashable, Sendable {
   case mount(MountRequest)
   case measure(MountRequest)
   case devices(DeviceRequest)
+  case files(container: String, [EnvironmentFile])
 }
 
 /// One piece of work on the host, in the order of a pod's life.
@@ -49,4 +50,5 @@ public indirect enum PrerequisiteEvent: Hashable, Sendable {
   case mounted(MountRequest, failure: HostFailure?)
   case measured(MountRequest, VolumeStats?)
   case devices(container: String, Result<ContainerEdits, HostFailure>)
+  case files(container: String, Result<EnvironmentFile.Contents, HostFailure>)
 }

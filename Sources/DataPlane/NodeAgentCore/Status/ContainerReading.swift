@@ -25,9 +25,9 @@ struct ContainerReading {
     var restarts = false
     var waiting = waiting
     if case .exited(let exit)? = view.record?[name]?.state, !isEnding, !isPodOver {
-      let policy = pod.restartPolicy(of: name)
+      let rules = pod.restartRules(of: name)
       // The order is missing after its file was damaged. A final phase could not be taken back.
-      restarts = order?.isRepeated(after: exit, by: policy) ?? policy.restarts(after: exit)
+      restarts = order?.isRepeated(after: exit, by: rules) ?? rules.restarts(after: exit)
       let delay = backoff.delay(streak: order?.streak(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
         waiting = .waiting(

@@ -283,7 +283,7 @@ public struct HostFacts: Hashable, Sendable {
 
   /// The same version as the API server's `/version`: that of Kubernetes, with Keelson's version
   /// as build metadata.
-  public static let kubeletVersion = "v1.33.0+keelson-\(ProductVersion.text)"
+  public static let kubeletVersion = KubernetesVersion.full
 
   public init(hostName: String, processors: Int, memoryKibibytes: Int64) {
     self.hostName = hostName

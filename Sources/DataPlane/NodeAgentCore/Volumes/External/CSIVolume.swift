@@ -15,6 +15,7 @@ public struct CSIVolume: Hashable, Sendable {
   public private(set) var publishSecret: ObjectKey?
   public private(set) var expandSecret: ObjectKey?
   public private(set) var tokens: [TokenRequest] = []
+  private(set) var sendsTokensAsSecrets = false
   private var podInfo: [String: String] = [:]
   /// Whether the driver wants NodePublishVolume to be repeated, for example to rotate secrets.
   private(set) var republishes = false
@@ -73,6 +74,7 @@ public struct CSIVolume: Hashable, Sendable {
         pod: name, account: account, audience: $0.audience,
         lifeSeconds: $0.expirationSeconds ?? 3600)
     }
+    sendsTokensAsSecrets = spec.serviceAccountTokenInSecrets == true
     guard spec.podInfoOnMount == true else { return }
     podInfo = [
       "pod.name": name.name, "pod.namespace": name.namespace, "pod.uid": name.uid,
@@ -80,22 +82,27 @@ public struct CSIVolume: Hashable, Sendable {
     ]
   }
 
-  /// Returns the volume context of a publish request. Drivers authorize by the reserved keys, so a
+  /// The volume context of a publish request. Drivers authorize by the reserved keys, so a
   /// pod's own attributes cannot set them.
-  func context(tokens: [TokenRequest: AccountToken]) -> [String: String] {
-    let prefix = "csi.storage.k8s.io/"
+  var context: [String: String] {
+    let prefix = Self.prefix
     var context = attributes.filter { attachment != nil || !$0.key.hasPrefix(bytes: prefix) }
     for (name, value) in podInfo { context[prefix + name] = value }
+    return context
+  }
+
+  private static let prefix = "csi.storage.k8s.io/"
+
+  /// Returns the entry with the pod's tokens, for the volume context or the secrets.
+  func entry(for tokens: [TokenRequest: AccountToken]) -> [String: String] {
     var byAudience = JSONObject()
     for request in self.tokens {
       byAudience[request.audience] = tokens[request].map {
         ["token": .string($0.text), "expirationTimestamp": .string($0.expiry.rfc3339)]
       }
     }
-    if !byAudience.isEmpty {
-      context[prefix + "serviceAccount.tokens"] = JSONValue.object(byAudience).text()
-    }
-    return context
+    return byAudience.isEmpty
+      ? [:] : [Self.prefix + "serviceAccount.tokens": JSONValue.object(byAudience).text()]
   }
 
   /// Whether the CSIDriver's `fsGroupPolicy` lets the node change the group of the files.

@@ -12,7 +12,8 @@ public final class ProxyKernel {
   let mode: ProxyMode
   private let lock: NamespaceLock
   /// IPv4 comes first, since it makes the tunnel that both use.
-  private let stacks: [Stack]
+  private var stacks: [Stack]
+  private let settings: ProxySettings
   /// It stays open, because closing such a socket waits for nftables to free what was deleted.
   private var conntrack: NetlinkSocket
   private let wireGuard: WireGuardSocket?
@@ -20,12 +21,13 @@ public final class ProxyKernel {
 
   /// The part of the kernel that carries one family.
   private struct Stack {
-    let family: IPFamily
+    let network: NodeNetwork
+    var family: IPFamily { network.family }
     let routes: ClusterRoutes
     let backend: any ProxyBackend
 
     init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
-      family = network.family
+      self.network = network
       routes = try ClusterRoutes(network, mode: mode, settings)
       switch mode {
       case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
@@ -56,7 +58,7 @@ public final class ProxyKernel {
     }
     lock = try NamespaceLock()
     let mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
-    self.mode = mode
+    (self.mode, self.settings) = (mode, settings)
     stacks = try settings.networks.map { network throws(ProxyFailure) in
       try Stack(network, mode: mode, settings)
     }
@@ -96,6 +98,10 @@ public final class ProxyKernel {
   }
 
   func carryOut(_ order: KernelOrder, now: Instant) throws(ProxyFailure) -> KernelOutcome {
+    for (index, network) in zip(stacks.indices, order.networks)
+    where stacks[index].network != network {
+      stacks[index] = try Stack(network, mode: mode, settings)
+    }
     var outcome = KernelOutcome()
     for stack in stacks {
       outcome.differences += try stack.write(order.services, now: now)

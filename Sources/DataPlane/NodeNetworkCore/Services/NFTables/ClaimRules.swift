@@ -10,12 +10,14 @@ enum ClaimRules {
   static let priority: Int32 = -110
 
   static func layout(_ network: NodeNetwork) -> NFTLayout {
-    let claim: NFTRule = [.within(.destinationAddress, network.serviceRange), .keepDestination]
+    let claims: [NFTRule] = network.serviceRanges.map {
+      [.within(.destinationAddress, $0), .keepDestination]
+    }
     return NFTLayout(
       sets: [],
       chains: [
-        NFTChain("claim-prerouting", .nat(.prerouting, priority: priority), rules: [claim]),
-        NFTChain("claim-output", .nat(.output, priority: priority), rules: [claim]),
+        NFTChain("claim-prerouting", .nat(.prerouting, priority: priority), rules: claims),
+        NFTChain("claim-output", .nat(.output, priority: priority), rules: claims),
       ])
   }
 }

@@ -18,16 +18,16 @@ enum RefusalRules {
     let withoutEndpoints: NFTRule = [
       .connection(.new), .found(FrontendKey.current, in: refused), .goto(refuse.name),
     ]
-    let untranslated: NFTRule = [
-      .within(.destinationAddress, network.serviceRange), .goto(refuse.name),
-    ]
+    let untranslated: [NFTRule] = network.serviceRanges.map {
+      [.within(.destinationAddress, $0), .goto(refuse.name)]
+    }
     let nameServer = IPRange(only: network.nameServer)
     let questions: [NFTRule] = [IPProtocol.udp, .tcp].map {
       [.within(.destinationAddress, nameServer), .transport($0), .destinationPort(53), .accept]
     }
     // Without IPVS the range is not local, so the host cannot send itself ICMP from there.
     let outputGuard = NFTChain(
-      "output-guard", .filter(.output, priority: 0), rules: questions + [untranslated])
+      "output-guard", .filter(.output, priority: 0), rules: questions + untranslated)
     return NFTLayout(
       sets: [refused],
       chains: [
@@ -35,11 +35,11 @@ enum RefusalRules {
         NFTChain("filter-input", .filter(.input, priority: 0), rules: [withoutEndpoints]),
         NFTChain(
           "filter-forward", .filter(.forward, priority: 0),
-          rules: [withoutEndpoints, untranslated]),
+          rules: [withoutEndpoints] + untranslated),
         NFTChain(
           "filter-output", .filter(.output, priority: outputBeforeIPVS), rules: [withoutEndpoints]),
         NFTChain(
-          "guard", .filter(.input, priority: inputAfterIPVS), rules: questions + [untranslated]),
+          "guard", .filter(.input, priority: inputAfterIPVS), rules: questions + untranslated),
       ] + (mode == .nftables ? [outputGuard] : []))
   }
 }

@@ -36,11 +36,14 @@ enum SourceRules {
       .found(twins.key, in: twins), .goto(hide.name),
     ]
     let keep = NFTChain("keep-client", rules: [hairpin])
-    let toClusterIP = NFTStatement.within(.originalAddress, network.serviceRange)
+
     var rules = FrontendKey.rules(originallyIn: keeping, .goto(keep.name))
     rules += FrontendKey.rules(originallyIn: hiding, .goto(hide.name))
-    rules.append([toClusterIP, .outside(.sourceAddress, network.clusterRange), .goto(hide.name)])
-    rules.append([toClusterIP, .goto(keep.name)])
+    for range in network.serviceRanges {
+      let toClusterIP = NFTStatement.within(.originalAddress, range)
+      rules.append([toClusterIP, .outside(.sourceAddress, network.clusterRange), .goto(hide.name)])
+      rules.append([toClusterIP, .goto(keep.name)])
+    }
     let entry = NFTChain("nat-postrouting", .nat(.postrouting, priority: priority), rules: rules)
     return NFTLayout(sets: [keeping, hiding, twins], chains: [hide, keep, entry])
   }

@@ -4,6 +4,8 @@ struct Backlog: Sendable {
   /// The frontends to which `StaleFlows` may lead.
   private(set) var suspects: Set<Frontend> = []
   var hasNodeChanges = false
+  /// Whether the whole table has to be written, because the networks have changed.
+  var needsRebuild = false
   /// The revision of the newest batch.
   var revision: Int64?
   var wantsAcknowledgement = false

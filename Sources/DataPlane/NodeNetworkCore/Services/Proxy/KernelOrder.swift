@@ -10,6 +10,8 @@ public struct KernelOrder: Sendable {
   public let staleFlows: StaleFlows?
   /// The WireGuard public keys of `nodes`.
   public var wireGuardKeys: [String: WireGuardKey] = [:]
+  /// The node's networks, in an order with the whole table.
+  public var networks: [NodeNetwork] = []
 
   public enum Services: Equatable, Sendable {
     /// Write these changes, and end the drains that are due.

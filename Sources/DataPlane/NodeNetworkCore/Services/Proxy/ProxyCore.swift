@@ -151,11 +151,14 @@ public struct ProxyCore: Core, Sendable {
   }
 
   private mutating func take(_ batch: NetworkBatch, now: Instant) {
+    let networks = table.networks
     let changes = table.apply(batch.changes)
     if case .unlisted = kernel {
       kernel = .unknown(failures: 0, retry: now, wasCurrent: false)
     } else {
       backlog.add(changes)
+      // Other service ranges need other fixed rules and routes.
+      if table.networks != networks { backlog.needsRebuild = true }
     }
     for case .node(let name, let record) in batch.changes {
       nodes[name] = record
@@ -230,6 +233,8 @@ public struct ProxyCore: Core, Sendable {
     switch kernel {
     case .unknown(_, let retry, let wasCurrent) where retry <= now:
       orderWhole(.synchronize(table.rows), findsDrift: wasCurrent)
+    case .current where backlog.needsRebuild:
+      orderWhole(.synchronize(table.rows), findsDrift: false)
     // Changes go first, or a check would take them for drift.
     case .current where !backlog.isEmpty: orderChanges()
     case .current(let checkDue) where checkDue <= now:
@@ -243,9 +248,10 @@ public struct ProxyCore: Core, Sendable {
     let news = exchange(&backlog, with: Backlog())
     underWay = (news, findsDrift)
     let flows = StaleFlows(
-      rows: table.rows, suspects: news.suspects, networks: configuration.networks)
+      rows: table.rows, suspects: news.suspects, networks: table.networks)
     return KernelOrder(
-      services: work, nodes: nodes, staleFlows: flows, wireGuardKeys: wireGuardKeys)
+      services: work, nodes: nodes, staleFlows: flows, wireGuardKeys: wireGuardKeys,
+      networks: table.networks)
   }
 
   private mutating func orderChanges() -> KernelOrder {

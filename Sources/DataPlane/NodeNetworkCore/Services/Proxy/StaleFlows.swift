@@ -27,7 +27,7 @@ public struct StaleFlows: Sendable {
     let wasNodePort =
       Self.nodePorts.contains(destination.port) && network.clusterRange.contains(responder.address)
     return responder != destination
-      && (network.serviceRange.contains(destination.address) || wasNodePort)
+      && (network.isServiceAddress(destination.address) || wasNodePort)
   }
 }
 

@@ -60,7 +60,7 @@ public struct RoutePlan: Sendable {
     self.network = network
     self.host = host
     present = Set(host.entries)
-    wantUnreachable(network.serviceRange)
+    for range in network.serviceRanges { wantUnreachable(range) }
     if nodes != nil { wantUnreachable(network.clusterRange) }
     wantServices(mode)
     if let nodes { wantPods(of: nodes) }
@@ -77,9 +77,11 @@ public struct RoutePlan: Sendable {
   private mutating func wantServices(_ mode: ProxyMode) {
     // IPv6 takes any other route through `lo` for a dead end.
     if mode == .ipvs || network.family == .v6 {
-      wantLocal(network.serviceRange)
+      for range in network.serviceRanges { wantLocal(range) }
     } else {
-      want(.route(route(to: network.serviceRange, linkIndex: NetworkLink.loopbackIndex)))
+      for range in network.serviceRanges {
+        want(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
+      }
       wantLocal(IPRange(only: network.nameServer))
     }
   }

@@ -15,6 +15,7 @@ public struct NodeTable: Sendable {
   let crashContext = CrashContext()
   /// There is one for each of the node's families.
   private var viewpoints: [Viewpoint]
+  private let node: String
   private var services: [ServiceName: Entry] = [:]
   /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
   private var claims: [Frontend: [Claim]] = [:]
@@ -35,8 +36,11 @@ public struct NodeTable: Sendable {
   }
 
   public init(node: String, networks: [NodeNetwork]) {
+    self.node = node
     viewpoints = networks.map { Viewpoint(node: node, network: $0) }
   }
+
+  var networks: [NodeNetwork] { viewpoints.map(\.network) }
 
   /// Messages about the first Services that are served only in part.
   var problems: [String] {
@@ -65,6 +69,10 @@ public struct NodeTable: Sendable {
       case .endpoints(let name, let slice, let record):
         edit(name) { $0.slices[slice] = record }
       case .node(let name, let record):
+        for index in viewpoints.indices
+        where name == node && viewpoints[index].take(serviceRanges: record?.serviceRanges ?? []) {
+          markStale(Set(services.keys))
+        }
         for index in viewpoints.indices where viewpoints[index].take(record, ofNode: name) {
           markStale(servicesByTopology)
         }

@@ -9,7 +9,7 @@ import Objects
 struct Viewpoint {
   private var hostAddresses: [IPAddress] = []
   private let node: String
-  private let network: NodeNetwork
+  private(set) var network: NodeNetwork
   private var zone: String?
   /// Other nodes at this one's address share its network and its proxy, so their pods are local.
   private var housemates: Set<String> = []
@@ -26,6 +26,12 @@ struct Viewpoint {
       return housemates.insert(name).inserted
     }
     return housemates.remove(name) != nil
+  }
+
+  /// Sets the additional service ranges, and returns whether those of this family have changed.
+  mutating func take(serviceRanges: [IPRange]) -> Bool {
+    let next = network.adding(serviceRanges)
+    return exchange(&network, with: next) != next
   }
 
   /// Takes in all addresses of the host, and tells whether those of this family have changed.
@@ -93,7 +99,7 @@ struct Viewpoint {
     case .clusterIP:
       // The node's own name server answers there, unless a user has put another in its place.
       let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
-      return network.serviceRange.contains(address) && !(isNameServer && row.backends.isEmpty)
+      return network.isServiceAddress(address) && !(isNameServer && row.backends.isEmpty)
     case .nodePort: return isOrdinary(address)
     // Otherwise whoever may make a Service could intercept the traffic to a pod.
     case .externalIP: return isOrdinary(address) && !network.clusterRange.contains(address)
@@ -104,7 +110,7 @@ struct Viewpoint {
   /// such as multicast addresses, which IPVS refuses: they must not hold up the whole table.
   private func isOrdinary(_ address: IPAddress) -> Bool {
     address.family == network.family && address.isUnicast
-      && !network.serviceRange.contains(address)
+      && !network.isServiceAddress(address)
   }
 
   // MARK: - Backends

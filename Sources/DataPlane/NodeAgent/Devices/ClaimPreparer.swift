@@ -1,0 +1,115 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// Has DRA drivers prepare and unprepare the ResourceClaims of pods. Every call blocks.
+///
+/// The file `claims` in a pod's directory is written before the first call to a driver, and removed
+/// after the last. Drivers must tolerate repeated calls, so no response is stored.
+final class ClaimPreparer: Sendable {
+  private let node: NodeDirectory
+  private let client: PluginClient
+  private let registry: LoopBound<PluginRegistry>
+  /// Held from reading the pods' files until one is written.
+  private let records = Guarded(false)
+  /// Held while a driver is called, so that a shared claim is not prepared and unprepared at once.
+  private let driverLocks = Guarded<[String: Guarded<Bool>]>([:])
+
+  init(_ node: NodeDirectory, client: PluginClient, registry: LoopBound<PluginRegistry>) {
+    (self.node, self.client, self.registry) = (node, client, registry)
+  }
+
+  static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(file(of: pod)) }
+
+  /// Prepares the claims, and returns the container's CDI devices.
+  func prepare(_ uses: [ClaimUse], for pod: PodDirectory) throws(HostFailure) -> [String] {
+    guard !uses.isEmpty else { return [] }
+    let claims = uses.map(\.claim)
+    // A pod whose driver has never registered must not wait for that driver when it is deleted.
+    for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try driver(named: name) }
+    try records.with { _ throws(HostFailure) in
+      guard try Self.claims(of: pod) != claims else { return }
+      for other in try self.claims(besides: pod) {
+        // The scheduler reuses the devices of a force-deleted pod while it may still run.
+        guard let device = claims.lazy.compactMap({ $0.conflict(with: other) }).first else {
+          continue
+        }
+        throw HostFailure("the device \(device) is still in use by another pod")
+      }
+      try Self.write(claims, for: pod)
+    }
+    var devices: [String] = []
+    for use in uses {
+      for name in use.claim.drivers.sorted() {
+        devices += try lock(of: name).with { _ throws(HostFailure) -> [String] in
+          let driver = try driver(named: name)
+          return try driver.cdiDevices(
+            in: client.send(driver.prepareCall(use.claim), to: driver.socket), for: use)
+        }
+      }
+    }
+    return devices
+  }
+
+  /// Unprepares the claims of a pod whose containers have been removed, unless another pod has them.
+  func release(_ pod: PodDirectory) throws(HostFailure) {
+    var remaining = try Self.claims(of: pod)
+    while let claim = remaining.popLast() {
+      try holdingLocks(of: claim.drivers.sorted()[...]) { () throws(HostFailure) in
+        if try !claims(besides: pod).contains(where: { $0.uid == claim.uid }) {
+          for name in claim.drivers.sorted() {
+            let driver = try driver(named: name)
+            try driver.checkUnprepared(
+              client.send(driver.unprepareCall(claim), to: driver.socket), claim)
+          }
+        }
+        try Self.write(remaining, for: pod)
+      }
+    }
+  }
+
+  /// A claim has at most 32 drivers.
+  private func holdingLocks(of names: ArraySlice<String>, _ body: () throws(HostFailure) -> Void)
+    throws(HostFailure)
+  {
+    guard let name = names.first else { return try body() }
+    try lock(of: name).with { _ throws(HostFailure) in try holdingLocks(of: names.dropFirst(), body)
+    }
+  }
+
+  private func lock(of driver: String) -> Guarded<Bool> {
+    driverLocks.with { locks in
+      let lock = locks[driver] ?? Guarded(false)
+      locks[driver] = lock
+      return lock
+    }
+  }
+
+  private func driver(named name: String) throws(HostFailure) -> DRADriver {
+    let found: DRADriver? = try client.wait { [registry] in
+      registry.value.draDriver(named: name, completion: $0)
+    }
+    guard let found else {
+      throw HostFailure("the DRA driver \(name) is not registered; check that it is running")
+    }
+    return found
+  }
+
+  private func claims(besides pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
+    Array(try node.pods().filter { $0.uid != pod.uid }.map(Self.claims).joined())
+  }
+
+  private static func file(of pod: PodDirectory) -> String { pod.path + "/claims" }
+
+  private static func claims(of pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
+    try readStateFile(file(of: pod), PodClaim.decode) ?? []
+  }
+
+  private static func write(_ claims: [PodClaim], for pod: PodDirectory) throws(HostFailure) {
+    try trying(to: "write \(file(of: pod))") { () throws(Errno) in
+      guard !claims.isEmpty else { return try Files.remove(file(of: pod)) }
+      try Files.replace(file(of: pod), with: PodClaim.encode(claims))
+    }
+  }
+}

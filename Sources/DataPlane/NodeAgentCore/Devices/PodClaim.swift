@@ -1,0 +1,98 @@
+public import Base
+import JSON
+import Objects
+
+/// An allocated ResourceClaim of a pod.
+public struct PodClaim: Hashable, Sendable {
+  public let namespace: String
+  public let name: String
+  public let uid: String
+  public let devices: [Device]
+
+  public struct Device: Hashable, Sendable {
+    public let driver: String
+    let pool: String
+    let name: String
+    /// Whether the claim may use the device while another claim has it.
+    let isShared: Bool
+  }
+
+  private static let format = "keelson.resource-claims/1"
+
+  /// Reads an entry of a desired pod's `resourceClaims`, or of the node's record.
+  init(_ json: JSONValue, in namespace: String) {
+    (self.namespace, name, uid) = (namespace, json["name"]?.string ?? "", json["uid"]?.string ?? "")
+    devices = (json["devices"]?.array ?? []).map(
+      ResourceV1.DeviceRequestAllocationResult.init(value:)
+    ).map {
+      Device(driver: $0.driver, pool: $0.pool, name: $0.device, isShared: $0.adminAccess == true)
+    }
+  }
+
+  public var drivers: Set<String> { Set(devices.map(\.driver)) }
+
+  /// Returns the name of a device that both claims have, although neither may share it.
+  public func conflict(with other: PodClaim) -> String? {
+    guard uid != other.uid else { return nil }
+    return devices.first { !$0.isShared && other.devices.contains($0) }.map {
+      "\($0.driver)/\($0.pool)/\($0.name)"
+    }
+  }
+
+  /// Returns the record of the claims that a pod may have prepared.
+  public static func encode(_ claims: [PodClaim]) -> Bytes {
+    let entries = claims.map { claim -> JSONValue in
+      let devices = claim.devices.map { device -> JSONValue in
+        [
+          "driver": .string(device.driver), "pool": .string(device.pool),
+          "device": .string(device.name), "adminAccess": .bool(device.isShared),
+        ]
+      }
+      return [
+        "namespace": .string(claim.namespace), "name": .string(claim.name),
+        "uid": .string(claim.uid), "devices": .array(devices),
+      ]
+    }
+    let file: JSONValue = ["format": .string(format), "claims": .array(entries)]
+    return Bytes(file.text() + "\n")
+  }
+
+  public static func decode(_ bytes: Bytes) throws(PodFileError) -> [PodClaim] {
+    try FileReader(bytes, format: format)["claims"].required().list().map {
+      entry throws(PodFileError) in
+      PodClaim(entry.value, in: try entry["namespace"].string())
+    }
+  }
+}
+
+/// A claim of a pod, and the part of it that one container gets.
+public struct ClaimUse: Hashable, Sendable {
+  public let claim: PodClaim
+  /// The names of the container's requests. An empty name stands for all of them.
+  let requests: Set<String>
+
+  /// Returns the uses of all of the pod's claims, because each is prepared before any container starts.
+  static func all(of container: CoreV1.Container, in desired: JSONValue) throws(HostFailure)
+    -> [ClaimUse]
+  {
+    let pod = CoreV1.Pod(value: desired)
+    let named = Dictionary(grouping: container.resources.claims, by: \.name)
+    return try pod.spec.resourceClaims.map { entry throws(HostFailure) in
+      let json = desired["resourceClaims"]?[entry.name]
+      guard let json, json["uid"] != nil else {
+        throw HostFailure(
+          json?["problem"]?.string ?? "waiting for the ResourceClaim of \"\(entry.name)\"")
+      }
+      return ClaimUse(
+        claim: PodClaim(json, in: pod.metadata.namespaceOrDefault),
+        requests: Set((named[entry.name] ?? []).map(\.request)))
+    }
+  }
+
+  /// Returns whether the container gets a device that was prepared for these requests.
+  func includes(deviceOf names: [String]) -> Bool {
+    guard !requests.isEmpty else { return false }
+    return names.isEmpty || requests.contains("")
+      || names.contains { requests.contains(String($0.prefix { $0 != "/" })) }
+  }
+}

@@ -1,0 +1,67 @@
+import JSON
+import HTTP
+import Base
+
+/// A registered driver for Dynamic Resource Allocation (k8s.io/kubelet dra/v1 and v1beta1).
+public struct DRADriver: Sendable {
+  public let name: String
+  public let socket: String
+  private let service: String
+
+  /// The API versions, the preferred one first.
+  static let versions = ["v1.DRAPlugin", "v1beta1.DRAPlugin"]
+
+  public init(_ info: PluginInfo, socket: String) {
+    (name, self.socket, service) = (
+      info.name, socket, "k8s.io.kubelet.pkg.apis.dra." + info.version
+    )
+  }
+
+  public func prepareCall(_ claim: PodClaim) -> PluginCall { call("NodePrepareResources", claim) }
+  public func unprepareCall(_ claim: PodClaim) -> PluginCall {
+    call("NodeUnprepareResources", claim)
+  }
+
+  /// Reads the response to `prepareCall`, and returns the CDI devices that a container gets.
+  public func cdiDevices(in response: PluginMessage, for use: ClaimUse) throws(HostFailure)
+    -> [String]
+  {
+    try result(in: response, for: use.claim, errorField: 2, "prepare").messages(1)
+      .filter { use.includes(deviceOf: $0.strings(1)) }.flatMap { $0.strings(4) }
+  }
+
+  /// Throws if the response to `unprepareCall` reports a failure.
+  public func checkUnprepared(_ response: PluginMessage, _ claim: PodClaim) throws(HostFailure) {
+    _ = try result(in: response, for: claim, errorField: 1, "unprepare")
+  }
+
+  /// The request that deletes the driver's ResourceSlices for a node.
+  public static func withdrawal(of driver: String, from node: String) -> APICall {
+    let selector = PercentEncoding.encoded("spec.nodeName=\(node),spec.driver=\(driver)")
+    return APICall(
+      method: "DELETE", path: "/apis/resource.k8s.io/v1/resourceslices?fieldSelector=\(selector)",
+      contentType: "application/json", body: Bytes())
+  }
+
+  private func call(_ method: String, _ claim: PodClaim) -> PluginCall {
+    let entry = PluginMessage([
+      1: .string(claim.namespace), 2: .string(claim.uid), 3: .string(claim.name),
+    ])
+    return PluginCall(
+      method: "\(service)/\(method)", request: PluginMessage([1: .message(entry)]),
+      timeout: .seconds(45))
+  }
+
+  private func result(
+    in response: PluginMessage, for claim: PodClaim, errorField: UInt32, _ verb: String
+  ) throws(HostFailure) -> PluginMessage {
+    let result = try response.messages(1).first { $0.string(1) == claim.uid }?.message(2)
+    let error = result?.string(errorField) ?? "the response does not mention the claim"
+    guard let result, error.isEmpty else {
+      throw HostFailure(
+        "the driver \(name) failed to \(verb) the ResourceClaim \(claim.name): \(error.truncated(bytesMax: 1024))"
+      )
+    }
+    return result
+  }
+}
