@@ -2033,7 +2033,7 @@ core.v1.PodResourceClaimStatus
  resourceClaimName string 2 pointer omitempty
 core.v1.PodSchedulingGate
  name string 1 required default=""
-core.v1.PodSchedulingGroup union=:podGroupName>PodGroupName
+core.v1.PodSchedulingGroup
  podGroupName string 1 pointer omitempty
 core.v1.PodSecurityContext
  appArmorProfile core.v1.AppArmorProfile 11 pointer omitempty

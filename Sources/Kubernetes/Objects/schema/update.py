@@ -128,7 +128,7 @@ def head_options(schema: dict[str, Any]) -> list[str]:
     words += ["atomic"] * (schema.get("x-kubernetes-map-type") == "atomic")
     for union in schema.get("x-kubernetes-unions", []):
         members = ",".join(f"{field}>{value}" for field, value in union["fields-to-discriminateBy"].items())
-        words.append(f"union={union.get('discriminator', '')}:{members}")
+        words += [f"union={union.get('discriminator')}:{members}"] * ("discriminator" in union)
     return words
 
 
