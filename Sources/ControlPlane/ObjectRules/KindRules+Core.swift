@@ -15,7 +15,7 @@ extension KindRules {
     .secret: KindRules(
       defaults: ClusterDefaults.secret, content: { $0.secret($1) },
       update: { $0.secretUpdate($1, replacing: $2) }),
-    .serviceAccount: KindRules(),
+    .serviceAccount: KindRules(defaults: ClusterDefaults.serviceAccount),
   ]
 
   // MARK: - Network

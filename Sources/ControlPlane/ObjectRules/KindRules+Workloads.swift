@@ -44,7 +44,7 @@ extension KindRules {
     })
 
   private static let podTemplate = KindRules(
-    defaults: Defaults.podTemplate, content: { $0.podTemplateObject($1) })
+    countsGenerations: true, defaults: Defaults.podTemplate, content: { $0.podTemplateObject($1) })
 
   private static let controllerRevision = KindRules(
     content: { $0.controllerRevision($1) },
@@ -112,7 +112,8 @@ extension KindRules {
     update: { $0.volumeAttributesClassUpdate($1, replacing: $2) })
 
   private static let csiDriver = KindRules(
-    defaults: { DefaultRows.csiDriver.apply(to: &$0) }, content: { $0.csiDriver($1) })
+    defaults: { DefaultRows.csiDriver.apply(to: &$0) }, content: { $0.csiDriver($1) },
+    update: { $0.csiDriverUpdate($1, replacing: $2) })
 
   private static let csiNode = KindRules(
     defaults: { node in

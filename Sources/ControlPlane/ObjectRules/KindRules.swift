@@ -96,7 +96,7 @@ public struct KindRules: Sendable {
   private static let namespace = KindRules(
     name: NameSyntax.labelComplaints, defaults: Defaults.namespaceLabel,
     admission: Admission.newNamespace,
-    newStatus: { $0["status"] = ["phase": "Active"] })
+    newStatus: { $0["status"] = ["phase": "Active"] }, newContent: { $0.namespaceFinalizers($1) })
 
   private static let node = KindRules(
     defaults: { Defaults.edit("spec", of: &$0, Defaults.nodeNetworks) },

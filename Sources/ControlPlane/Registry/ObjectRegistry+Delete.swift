@@ -66,6 +66,8 @@ extension ObjectRegistry {
     guard let deletion = old.meta.deletionTime else {
       object.edit("metadata") { meta in
         meta["deletionTimestamp"] = .string(now.adding(seconds: wanted).rfc3339)
+        // Kubernetes has separate code for these two kinds, which sets only the timestamp.
+        if [.namespace, .customResourceDefinition].contains(old.objectKey?.kind) { return }
         meta["deletionGracePeriodSeconds"] = .number(wanted)
         if old.meta.generation > 0 {
           let next = old.meta.generation.addingReportingOverflow(1).partialValue

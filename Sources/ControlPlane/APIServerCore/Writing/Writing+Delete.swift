@@ -45,13 +45,13 @@ extension WriteRequest {
       APIStatus.Details(name: target.name, group: kind.group, kind: kind.name))
   }
 
-  /// Kinds whose last state is answered where others answer with a Status (registry.Store
-  /// ReturnDeletedObject).
+  /// Returns whether the response to a deletion is the object, and not a Status.
   private static func answersWithObject(_ kind: Kind) -> Bool {
     [
       "csidrivers", "csinodes", "persistentvolumeclaims", "persistentvolumes", "pods",
       "podtemplates", "resourcequotas", "serviceaccounts", "services", "storageclasses",
-      "volumeattachments",
+      "volumeattachments", "volumeattributesclasses", "deviceclasses", "resourceclaims",
+      "resourceclaimtemplates", "resourceslices",
     ].contains(kind.folder)
   }
 

@@ -19,15 +19,25 @@ enum ClusterDefaults {
 
   static func endpointSlice(_ object: inout JSONObject) {
     DefaultRows.endpointSlice.apply(to: &object)
-    if object["endpoints"]?.array?.isEmpty == true { object["endpoints"] = .null }
+    for field in ["endpoints", "ports"] where object[field] == [] { object[field] = .null }
+    guard let endpoints = object["endpoints"]?.array,
+      endpoints.contains(where: { $0["deprecatedTopology"] != nil })
+    else { return }
+    object["endpoints"] = .array(
+      endpoints.map { $0.object.map { .object($0.without("deprecatedTopology")) } ?? $0 })
+  }
+
+  /// Keeps only the names of the secrets, because the other fields of a reference have no effect.
+  static func serviceAccount(_ object: inout JSONObject) {
+    guard let secrets = object["secrets"]?.array else { return }
+    object["secrets"] = .array(secrets.map { $0["name"].map { ["name": $0] } ?? [:] })
   }
 
   static func networkPolicy(_ object: inout JSONObject) {
     DefaultRows.networkPolicy.apply(to: &object)
     Defaults.edit("spec", of: &object) { spec in
       guard (spec["policyTypes"]?.array ?? []).isEmpty else { return false }
-      // An empty list of rules lets nothing out; an absent one says nothing of it.
-      let bindsEgress = spec["egress"]?.array != nil
+      let bindsEgress = spec["egress"]?.array?.isEmpty == false
       spec["policyTypes"] = .strings(bindsEgress ? ["Ingress", "Egress"] : ["Ingress"])
       return true
     }

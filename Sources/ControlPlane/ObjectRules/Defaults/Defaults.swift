@@ -62,12 +62,17 @@ public enum Defaults {
     }
   }
 
-  /// The one network and the list of networks say the same.
+  /// Makes `podCIDR` the first of `podCIDRs`. If they differ, `podCIDR` applies.
   static func nodeNetworks(_ spec: inout JSONObject) -> Bool {
-    guard let network = spec["podCIDR"], network.string?.isEmpty == false,
-      (spec["podCIDRs"]?.array ?? []).isEmpty
-    else { return false }
-    spec["podCIDRs"] = .array([network])
+    let (network, first) = (
+      spec["podCIDR"]?.string ?? "", spec["podCIDRs"]?.array?.first?.string ?? ""
+    )
+    if network == first { return false }
+    if network.isEmpty {
+      spec["podCIDR"] = .string(first)
+    } else {
+      spec["podCIDRs"] = .strings([network])
+    }
     return true
   }
 

@@ -65,11 +65,13 @@ extension Defaults {
     }
   }
 
-  /// The old field and the new one say the same. The old one names a claim or a snapshot only:
-  /// anything else is dropped, as it always was.
+  /// Copies `dataSource` to `dataSourceRef`, or the reverse. If `dataSource` alone is set, and is
+  /// neither a claim nor a snapshot, it is dropped, as in Kubernetes.
   private static func claimSources(_ spec: inout JSONObject) -> Bool {
     let before = (spec["dataSource"], spec["dataSourceRef"])
-    if let source = spec["dataSource"]?.object, !isKept(source) { spec["dataSource"] = nil }
+    if let source = before.0?.object, before.1?.object == nil, !isKept(source) {
+      spec["dataSource"] = nil
+    }
     for field in ["dataSource", "dataSourceRef"] {
       guard var source = spec[field]?.object, source["apiGroup"] == nil else { continue }
       source["apiGroup"] = .null
@@ -78,7 +80,7 @@ extension Defaults {
     if let source = spec["dataSource"]?.object, spec["dataSourceRef"]?.object == nil {
       spec["dataSourceRef"] = .object(source)
     } else if let reference = spec["dataSourceRef"]?.object, spec["dataSource"]?.object == nil,
-      reference["namespace"]?.string == nil, isKept(reference)
+      reference["namespace"]?.string == nil
     {
       spec["dataSource"] = .object(reference)
     }

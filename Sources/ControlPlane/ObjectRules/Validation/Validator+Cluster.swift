@@ -44,7 +44,7 @@ extension Validator {
     }
   }
 
-  /// A node's network and its provider's name for it are given once.
+  /// Rejects changes to the pod networks and the identifiers of a node, once they are set.
   mutating func nodeUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let before = old["spec"]
     let after = object["spec"]
@@ -53,6 +53,9 @@ extension Validator {
       if !networks.isEmpty, networks != after?["podCIDRs"]?.array ?? [] {
         validator.forbidden(
           "podCIDRs", "node updates may not change podCIDR except from \"\" to valid")
+      }
+      if before?["externalID"]?.string ?? "" != after?["externalID"]?.string ?? "" {
+        validator.forbidden("externalID", "may not be updated")
       }
       let provider = before?["providerID"]?.string ?? ""
       if !provider.isEmpty, provider != after?["providerID"]?.string ?? "" {

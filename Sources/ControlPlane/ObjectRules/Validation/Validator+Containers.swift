@@ -215,7 +215,7 @@ extension Validator {
   }
 
   private mutating func fieldReference(_ reference: JSONObject) {
-    if (reference["apiVersion"]?.string ?? "").isEmpty { required("apiVersion") }
+    requiredOneOf(["v1"], "apiVersion", of: reference)
     let path = reference["fieldPath"]?.string ?? ""
     guard !path.isEmpty else { return required("fieldPath") }
     // One label or annotation: metadata.labels['a'].

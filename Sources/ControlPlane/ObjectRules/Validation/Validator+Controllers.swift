@@ -119,21 +119,34 @@ extension Validator {
         validator.required("selector")
       }
       validator.templateMatches(spec)
-      // The volumes of its pods come from claims: Kubernetes does not look at the template's spec.
-      let template = spec["template"]?.object ?? JSONObject()
-      let meta = template["metadata"]?.object ?? JSONObject()
+      validator.each("volumeClaimTemplates", of: spec) { validator, claim, _ in
+        validator.persistentVolumeClaim(claim)
+      }
+      let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
-        validator.labels("labels", of: meta)
-        validator.annotations(of: meta)
+        validator.podTemplate(template)
         validator.endless(template, "StatefulSet")
-        // As in Kubernetes 1.34, an update must not remove an image. An apply can do so unnoticed.
-        guard validator.old != nil else { return }
-        for (index, container) in (template["spec"]?["containers"]?.array ?? []).enumerated()
-        where (container["image"]?.string ?? "").isEmpty {
-          validator.required("spec.containers[\(index)].image")
-        }
       }
     }
+  }
+
+  /// Returns a StatefulSet's template with a volume for each claim template, and without the names
+  /// that the controller replaces.
+  private static func templateWithClaims(of spec: JSONObject) -> JSONObject {
+    var template = spec["template"]?.object ?? JSONObject()
+    let names = Set(
+      (spec["volumeClaimTemplates"]?.array ?? []).compactMap { $0["metadata"]?["name"]?.string })
+    let others = (template["spec"]?["volumes"]?.array ?? []).filter {
+      !names.contains($0["name"]?.string ?? "")
+    }
+    let claims = names.sorted().map { name -> JSONValue in
+      ["name": .string(name), "persistentVolumeClaim": ["claimName": .string(name)]]
+    }
+    template.edit("spec") { spec in
+      spec = spec.without("hostname", "subdomain")
+      spec["volumes"] = .array(others + claims)
+    }
+    return template
   }
 
   private mutating func podManagement(of spec: JSONObject) {

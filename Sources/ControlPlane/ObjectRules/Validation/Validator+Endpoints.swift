@@ -50,7 +50,7 @@ extension Validator {
   mutating func endpointSlice(_ object: JSONObject) {
     let type = object["addressType"]?.string ?? ""
     requiredOneOf(["FQDN", "IPv4", "IPv6"], "addressType", of: object)
-    if tooMany("endpoints", of: object, Self.endpointsMax) { return }
+    guard atMost(Self.endpointsMax, "endpoints", of: object) else { return }
     each("endpoints", of: object) { validator, endpoint, _ in
       validator.sliceAddresses(
         endpoint["addresses"]?.array ?? [], type, isOnNode: endpoint["nodeName"]?.string != nil)
@@ -58,17 +58,23 @@ extension Validator {
       if let host = endpoint["hostname"]?.string {
         validator.invalid("hostname", host, NameSyntax.plainLabelComplaints(host))
       }
-      validator.labels("deprecatedTopology", of: endpoint)
+      validator.ifObject("hints", of: endpoint) { $0.hints($1) }
     }
     slicePorts(of: object)
   }
 
-  /// True where there are more than that: then they are not looked at.
-  mutating func tooMany(_ field: String, of parent: JSONObject, _ max: Int) -> Bool {
-    let count = (parent[field]?.array ?? []).count
-    guard count > max else { return false }
-    report(.tooMany, field, value: String(count), "must have at most \(max) items")
-    return true
+  private mutating func hints(_ hints: JSONObject) {
+    for field in ["forZones", "forNodes"] {
+      atMost(8, field, of: hints)
+      var names: Set<String> = []
+      each(field, of: hints) { validator, hint, _ in
+        let name = hint["name"]?.string ?? ""
+        let syntax =
+          field == "forZones" ? NameSyntax.labelValueComplaints : NameSyntax.subdomainComplaints
+        validator.invalid("name", name, syntax(name))
+        if !names.insert(name).inserted { validator.duplicate("name", name) }
+      }
+    }
   }
 
   private mutating func sliceAddresses(
@@ -101,7 +107,7 @@ extension Validator {
   }
 
   private mutating func slicePorts(of object: JSONObject) {
-    if tooMany("ports", of: object, Self.slicePortsMax) { return }
+    guard atMost(Self.slicePortsMax, "ports", of: object) else { return }
     var names: Set<String> = []
     each("ports", of: object) { validator, port, _ in
       let name = port["name"]?.string ?? ""

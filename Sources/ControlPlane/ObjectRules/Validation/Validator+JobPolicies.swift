@@ -77,7 +77,7 @@ extension Validator {
   // MARK: - Failure
 
   private mutating func failurePolicy(_ policy: JSONObject, _ spec: JSONObject) {
-    _ = tooMany("rules", of: policy, Self.rulesMax)
+    atMost(Self.rulesMax, "rules", of: policy)
     let template = spec["template"]?["spec"]
     let containers =
       (template?["containers"]?.array ?? []) + (template?["initContainers"]?.array ?? [])
@@ -97,7 +97,7 @@ extension Validator {
     let codes = rule["onExitCodes"]?.object
     let conditions = rule["onPodConditions"]?.array ?? []
     if let codes { within("onExitCodes") { $0.exitCodes(codes, containers: containers) } }
-    _ = tooMany("onPodConditions", of: rule, Self.rulesMax)
+    atMost(Self.rulesMax, "onPodConditions", of: rule)
     each("onPodConditions", of: rule) { validator, pattern, _ in
       let type = pattern["type"]?.string ?? ""
       validator.invalid("type", type, NameSyntax.qualifiedNameComplaints(type))
@@ -126,7 +126,7 @@ extension Validator {
     if values.isEmpty {
       report(.invalid, "values", value: list, "at least one value is required")
     }
-    _ = tooMany("values", of: codes, Self.exitCodesMax)
+    atMost(Self.exitCodesMax, "values", of: codes)
     var seen: Set<Int64> = []
     for (place, value) in values.enumerated() {
       if value == 0, codes["operator"]?.string == "In" {
@@ -154,7 +154,7 @@ extension Validator {
       required(
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
-    _ = tooMany("rules", of: policy, Self.rulesMax)
+    atMost(Self.rulesMax, "rules", of: policy)
     // What else is wrong without a number of completions has been told.
     guard let completions = spec["completions"]?.int64 else { return }
     each("rules", of: policy) { validator, rule, _ in validator.successRule(rule, completions) }

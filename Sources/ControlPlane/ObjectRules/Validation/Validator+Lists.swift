@@ -7,8 +7,12 @@ extension Validator {
     if count > limit { report(.tooMany, value: String(count), "must have at most \(limit) items") }
   }
 
-  mutating func atMost(_ limit: Int, _ field: String, of parent: JSONObject) {
-    within(field) { $0.atMost(limit, parent[field]?.array?.count ?? 0) }
+  /// Returns whether the list is short enough.
+  @discardableResult
+  mutating func atMost(_ limit: Int, _ field: String, of parent: JSONObject) -> Bool {
+    let count = parent[field]?.array?.count ?? 0
+    within(field) { $0.atMost(limit, count) }
+    return count <= limit
   }
 
   /// Checks a list whose elements have unique DNS labels as names.
@@ -16,7 +20,7 @@ extension Validator {
     _ field: String, of parent: JSONObject, atMost limit: Int,
     _ body: (inout Validator, JSONObject) -> Void
   ) {
-    guard parent[field]?.array?.count ?? 0 <= limit else { return atMost(limit, field, of: parent) }
+    guard atMost(limit, field, of: parent) else { return }
     var names: Set<String> = []
     each(field, of: parent) { validator, element, _ in
       let name = element["name"]?.string ?? ""
@@ -36,6 +40,21 @@ extension Validator {
 
   mutating func requiredTexts(_ fields: [String], of parent: JSONObject) {
     for field in fields where (parent[field]?.string ?? "").isEmpty { required(field) }
+  }
+
+  mutating func requiredLists(_ fields: [String], of parent: JSONObject) {
+    for field in fields where (parent[field]?.array ?? []).isEmpty { required(field) }
+  }
+
+  mutating func inRange(_ range: ClosedRange<Int64>, _ field: String, of parent: JSONObject) {
+    guard let number = parent[field]?.int64, !range.contains(number) else { return }
+    invalid(field, number, "must be between \(range.lowerBound) and \(range.upperBound), inclusive")
+  }
+
+  /// Checks a reference to an object by API group, kind and name.
+  mutating func typedReference(_ reference: JSONObject) {
+    subdomain("apiGroup", of: reference)
+    requiredTexts(["kind", "name"], of: reference)
   }
 
   /// Returns the one field that is set, and reports an error if there is no such field.

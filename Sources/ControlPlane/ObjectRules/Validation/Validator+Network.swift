@@ -82,12 +82,7 @@ extension Validator {
     let service = backend["service"]?.object
     if let resource = backend["resource"]?.object {
       if service != nil { invalid(nil, "", "cannot set both resource and service backends") }
-      within("resource") { validator in
-        for field in ["kind", "name"] where (resource[field]?.string ?? "").isEmpty {
-          validator.required(field)
-        }
-      }
-      return
+      return within("resource") { $0.typedReference(resource) }
     }
     guard let service else { return invalid(nil, "", "resource or service backend is required") }
     let name = service["name"]?.string ?? ""
@@ -122,9 +117,7 @@ extension Validator {
           "controller", controller, NameSyntax.domainPathComplaints(controller))
       }
       validator.ifObject("parameters", of: spec) { validator, parameters in
-        for field in ["kind", "name"] where (parameters[field]?.string ?? "").isEmpty {
-          validator.required(field)
-        }
+        validator.typedReference(parameters)
         validator.requiredOneOf(["Cluster", "Namespace"], "scope", of: parameters)
         let namespace = parameters["namespace"]?.string
         if parameters["scope"] == "Namespace", (namespace ?? "").isEmpty {

@@ -54,6 +54,7 @@ extension Validator {
   mutating func podOnlySecurity(_ context: JSONObject) {
     oneOf(["Always", "OnRootMismatch"], "fsGroupChangePolicy", of: context)
     oneOf(["Merge", "Strict"], "supplementalGroupsPolicy", of: context)
+    oneOf(["Recursive"], "seLinuxChangePolicy", of: context)
     var names: Set<String> = []
     each("sysctls", of: context) { validator, sysctl, _ in
       let name = sysctl["name"]?.string ?? ""
@@ -78,9 +79,17 @@ extension Validator {
       "ShareProcessNamespace and HostPID cannot both be enabled")
   }
 
-  /// A pod with users of its own shares no other namespace with its host (validateHostUsers).
+  /// Checks the settings that need a user namespace, and those that exclude one.
   mutating func hostUsers(of spec: JSONObject) {
-    guard spec["hostUsers"]?.bool == false else { return }
+    guard spec["hostUsers"]?.bool == false else {
+      for list in ["containers", "initContainers", "ephemeralContainers"] {
+        each(list, of: spec) { validator, container, _ in
+          guard container["securityContext"]?["procMount"] == "Unmasked" else { return }
+          validator.invalid("securityContext.procMount", "Unmasked", "needs `hostUsers: false`")
+        }
+      }
+      return
+    }
     for field in ["hostNetwork", "hostPID", "hostIPC"] where spec[field]?.bool == true {
       forbidden(field, "when hostUsers is false")
     }

@@ -42,7 +42,7 @@ extension Validator {
       }
     }
     oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", of: spec)
-    quantities("overhead", of: spec)
+    overhead("overhead", of: spec)
     ifObject("resources", of: spec) { $0.podResources($1, of: spec) }
     operatingSystem(of: spec)
   }

@@ -9,6 +9,11 @@ extension Validator {
     within("spec") { validator in
       validator.quotaAmounts("hard", of: spec)
       validator.quotaScopes(of: spec)
+      validator.ifObject("scopeSelector", of: spec) { validator, selector in
+        validator.each("matchExpressions", of: selector) { validator, expression, _ in
+          validator.scopeExpression(expression)
+        }
+      }
     }
   }
 
@@ -67,6 +72,16 @@ extension Validator {
     where scopes.contains(pair.0) && scopes.contains(pair.1) {
       report(.invalid, "scopes", value: value, "conflicting scopes")
     }
+  }
+
+  private mutating func scopeExpression(_ expression: JSONObject) {
+    requiredOneOf(Self.scopes, "scopeName", of: expression)
+    let hasValues = ["PriorityClass", "VolumeAttributesClass"].contains(
+      expression["scopeName"]?.string)
+    guard hasValues || expression["operator"] == "Exists" else {
+      return requiredOneOf(["Exists"], "operator", of: expression)
+    }
+    selectorOperator(of: expression)
   }
 
   /// Whether a quota with this scope may bound the resource (IsResourceQuotaScopeValidForResource).
@@ -128,6 +143,9 @@ extension Validator {
       quantities(field, of: limit)
       for member in limit[field]?.object?.members ?? [] {
         if seen.insert(member.name).inserted { names.append(member.name) }
+        if type == "Container" || type == "Pod" {
+          within("\(field)[\(member.name.truncated())]") { $0.containerResource(member.name) }
+        }
         amounts[field, default: [:]][member.name] = Quantity(json: member.value)
       }
     }
@@ -171,6 +189,12 @@ extension Validator {
       report(
         .invalid, "maxLimitRequestRatio[\(name)]", value: GoText.quantity(ratio),
         "ratio \(ratio) is less than 1")
+    }
+    if let ratio = amount("maxLimitRequestRatio"), let min = amount("min"), let max = amount("max"),
+      Double(ratio.milliValue) * Double(min.milliValue) > 1000 * Double(max.milliValue)
+    {
+      invalid(
+        "maxLimitRequestRatio[\(name)]", ratio.description, "must not be greater than max/min")
     }
   }
 

@@ -18,9 +18,7 @@ extension Validator {
           "pool.resourceSliceCount", spec.pool.resourceSliceCount, "must be greater than zero")
       }
       validator.nodeSelection(of: spec.json, by: Self.nodeFields + ["perDeviceNodeSelection"])
-      validator.namedList("sharedCounters", of: spec.json, atMost: 8) { validator, set in
-        if set["counters"]?.object?.isEmpty != false { validator.required("counters") }
-      }
+      validator.namedList("sharedCounters", of: spec.json, atMost: 8) { $0.counters(of: $1) }
       validator.namedList("devices", of: spec.json, atMost: 128) {
         $0.device(ResourceV1.Device($1), selectsNodes: spec.perDeviceNodeSelection == true)
       }
@@ -93,10 +91,20 @@ extension Validator {
       validator.requiredOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: taint)
     }
     atMost(2, "consumesCounters", of: device.json)
+    each("consumesCounters", of: device.json) { validator, consumption, _ in
+      validator.requiredLabel(consumption["counterSet"]?.string ?? "", "counterSet")
+      validator.counters(of: consumption)
+    }
     guard !selectsNodes else { return nodeSelection(of: device.json, by: Self.nodeFields) }
     if Self.nodeFields.contains(where: { device.json[$0] != nil }) {
       invalid(nil, device.name, "may select nodes only if the slice has perDeviceNodeSelection")
     }
+  }
+
+  private mutating func counters(of parent: JSONObject) {
+    let counters = parent["counters"]?.object?.members ?? []
+    if counters.isEmpty { required("counters") }
+    for counter in counters { requiredLabel(counter.name, "counters") }
   }
 
   private mutating func attribute(_ attribute: JSONObject) {

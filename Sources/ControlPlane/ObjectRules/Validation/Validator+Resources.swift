@@ -74,8 +74,16 @@ extension Validator {
     }
   }
 
-  /// Kubernetes prints these names without quotes.
-  private mutating func containerResource(_ name: String) {
+  /// Checks the resources that a pod's runtime uses.
+  mutating func overhead(_ field: String, of parent: JSONObject) {
+    quantities(field, of: parent)
+    for member in parent[field]?.object?.members ?? [] {
+      within("\(field)[\(member.name.truncated())]") { $0.containerResource(member.name) }
+    }
+  }
+
+  /// Checks the name of a container's resource. Kubernetes prints these names without quotes.
+  mutating func containerResource(_ name: String) {
     for complaint in NameSyntax.qualifiedNameComplaints(name) {
       report(.invalid, value: name, complaint)
     }

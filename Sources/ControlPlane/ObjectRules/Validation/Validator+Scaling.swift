@@ -18,6 +18,12 @@ extension Validator {
           "maxReplicas", most, "must be greater than or equal to `minReplicas`")
       }
       validator.scaleTarget("scaleTargetRef", of: spec)
+      let version = spec["scaleTargetRef"]?["apiVersion"]?.string ?? ""
+      if version.split(byte: "/").count != 2,
+        spec["scaleTargetRef"]?["kind"] != "ReplicationController"
+      {
+        validator.invalid("scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
+      }
       validator.metrics(of: spec, toZero: fewest == 0)
       validator.ifObject("behavior", of: spec) { validator, behavior in
         for field in ["scaleUp", "scaleDown"] {

@@ -10,18 +10,21 @@ extension Validator {
   mutating func labelSelector(_ selector: JSONObject) {
     labels("matchLabels", of: selector)
     each("matchExpressions", of: selector) { validator, requirement, _ in
-      let values = requirement["values"]?.array ?? []
-      switch requirement["operator"]?.string ?? "" {
-      case "In", "NotIn":
-        if values.isEmpty { validator.required("values", Self.valuesNeeded) }
-      case "Exists", "DoesNotExist":
-        if !values.isEmpty { validator.forbidden("values", Self.valuesNotWanted) }
-      case let other: validator.invalid("operator", other, "not a valid selector operator")
-      }
+      validator.selectorOperator(of: requirement)
       validator.labelName("key", of: requirement)
       validator.eachText("values", of: requirement) {
         $0.invalid(nil, $1, NameSyntax.labelValueComplaints($1))
       }
+    }
+  }
+
+  mutating func selectorOperator(of requirement: JSONObject) {
+    let values = requirement["values"]?.array ?? []
+    switch requirement["operator"]?.string ?? "" {
+    case "In", "NotIn": if values.isEmpty { required("values", Self.valuesNeeded) }
+    case "Exists", "DoesNotExist":
+      if !values.isEmpty { forbidden("values", Self.valuesNotWanted) }
+    case let other: invalid("operator", other, "not a valid selector operator")
     }
   }
 
@@ -88,22 +91,26 @@ extension Validator {
   }
 
   private mutating func nodeRequirement(_ requirement: JSONObject) {
-    let values = requirement["values"]?.array ?? []
-    switch requirement["operator"]?.string ?? "" {
-    case "In", "NotIn": if values.isEmpty { required("values", Self.valuesNeeded) }
-    case "Exists", "DoesNotExist":
-      if !values.isEmpty { forbidden("values", Self.valuesNotWanted) }
-    case "Gt", "Lt":
-      if values.count != 1 {
-        required("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
-      }
-    case let other: invalid("operator", other, "not a valid selector operator")
+    guard requirement["operator"] == "Gt" || requirement["operator"] == "Lt" else {
+      return selectorOperator(of: requirement)
     }
+    if requirement["values"]?.array?.count != 1 {
+      required("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
+    }
+  }
+
+  /// Checks a list of label keys whose values, taken from the pod, extend `labelSelector`.
+  private mutating func labelKeys(_ field: String, of term: JSONObject) {
+    if term[field]?.array?.isEmpty == false, term["labelSelector"]?.object == nil {
+      forbidden(field, "needs a labelSelector")
+    }
+    eachText(field, of: term) { $0.invalid(nil, $1, NameSyntax.qualifiedNameComplaints($1)) }
   }
 
   private mutating func podAffinityTerm(_ term: JSONObject) {
     ifObject("labelSelector", of: term) { $0.labelSelector($1) }
     ifObject("namespaceSelector", of: term) { $0.labelSelector($1) }
+    for field in ["matchLabelKeys", "mismatchLabelKeys"] { labelKeys(field, of: term) }
     // Errors of these name the field, not the element.
     for case .string(let namespace) in term["namespaces"]?.array ?? [] {
       invalid("namespace", namespace, NameSyntax.labelComplaints(namespace))
@@ -142,6 +149,10 @@ extension Validator {
         }
       }
       validator.ifObject("labelSelector", of: constraint) { $0.labelSelector($1) }
+      validator.labelKeys("matchLabelKeys", of: constraint)
+      for field in ["nodeAffinityPolicy", "nodeTaintsPolicy"] {
+        validator.oneOf(["Honor", "Ignore"], field, of: constraint)
+      }
     }
   }
 

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// APIService, FlowSchema, PriorityLevelConfiguration and RuntimeClass.
+/// APIService and RuntimeClass.
 extension Validator {
   mutating func apiService(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
@@ -26,6 +26,13 @@ extension Validator {
       if !(1...1000).contains(priority) {
         validator.invalid("versionPriority", priority, "must be positive and less than 1000")
       }
+      let hasBundle = spec["caBundle"]?.string?.isEmpty == false
+      let skipsVerification = spec["insecureSkipTLSVerify"] == true
+      if spec["service"]?.object == nil, hasBundle || skipsVerification {
+        validator.forbidden(hasBundle ? "caBundle" : "insecureSkipTLSVerify", "needs a service")
+      } else if hasBundle, skipsVerification {
+        validator.forbidden("insecureSkipTLSVerify", "may not be set together with caBundle")
+      }
       validator.ifObject("service", of: spec) { validator, service in
         for field in ["namespace", "name"] where (service[field]?.string ?? "").isEmpty {
           validator.required(field)
@@ -35,38 +42,14 @@ extension Validator {
     }
   }
 
-  mutating func flowSchema(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      let precedence = spec["matchingPrecedence"]?.int64 ?? 0
-      if !(1...10_000).contains(precedence) {
-        validator.invalid(
-          "matchingPrecedence", precedence,
-          precedence < 1 ? "must be a positive value" : "must not be greater than 10000")
-      }
-      if (spec["priorityLevelConfiguration"]?["name"]?.string ?? "").isEmpty {
-        validator.required("priorityLevelConfiguration.name")
-      }
-    }
-  }
-
-  mutating func priorityLevel(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      validator.requiredOneOf(["Exempt", "Limited"], "type", of: spec)
-      if spec["type"] == "Limited", spec["limited"]?.object == nil {
-        validator.required("limited", "must not be empty when type is Limited")
-      }
-      if spec["type"] == "Exempt", spec["limited"]?.object != nil {
-        validator.forbidden("limited", "must be nil if the type is not Limited")
-      }
-    }
-  }
-
   mutating func runtimeClass(_ object: JSONObject) {
     let handler = object["handler"]?.string ?? ""
     invalid("handler", handler, NameSyntax.plainLabelComplaints(handler))
-    ifObject("overhead", of: object) { $0.quantities("podFixed", of: $1) }
+    ifObject("overhead", of: object) { $0.overhead("podFixed", of: $1) }
+    ifObject("scheduling", of: object) { validator, scheduling in
+      validator.labels("nodeSelector", of: scheduling)
+      validator.tolerations(of: scheduling)
+    }
   }
 
   mutating func runtimeClassUpdate(_ object: JSONObject, replacing old: JSONObject) {

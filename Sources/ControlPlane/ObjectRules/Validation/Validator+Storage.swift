@@ -42,6 +42,21 @@ extension Validator {
     }
     className(of: spec)
     oneOf(["Block", "Filesystem"], "volumeMode", of: spec)
+    if spec["volumeAttributesClassName"] != "" { subdomain("volumeAttributesClassName", of: spec) }
+    for field in ["dataSource", "dataSourceRef"] {
+      ifObject(field, of: spec) { validator, source in
+        guard (source["apiGroup"]?.string ?? "").isEmpty else {
+          return validator.typedReference(source)
+        }
+        validator.requiredOneOf(["PersistentVolumeClaim"], "kind", of: source)
+        validator.requiredTexts(["name"], of: source)
+      }
+    }
+    if let source = spec["dataSource"]?.object, let reference = spec["dataSourceRef"]?.object,
+      ["apiGroup", "kind", "name"].contains(where: { source[$0]?.string != reference[$0]?.string })
+    {
+      forbidden("dataSource", "must be equal to dataSourceRef")
+    }
   }
 
   private mutating func positive(_ field: String, _ value: JSONValue) {
@@ -129,6 +144,15 @@ extension Validator {
           "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'")
       }
       validator.className(of: spec)
+      validator.subdomain("volumeAttributesClassName", of: spec)
+      if spec["volumeAttributesClassName"]?.string != nil, spec["csi"]?.object == nil {
+        validator.required("csi", "volumeAttributesClassName needs a CSI volume")
+      }
+      validator.ifObject("nodeAffinity", of: spec) { validator, affinity in
+        validator.within("required") {
+          $0.nodeSelector(affinity["required"]?.object ?? JSONObject())
+        }
+      }
       validator.oneOf(["Block", "Filesystem"], "volumeMode", of: spec)
     }
   }
@@ -180,6 +204,13 @@ extension Validator {
       let driver = source["driver"]?.string ?? ""
       driverName("driver", driver)
       if (source["volumeHandle"]?.string ?? "").isEmpty { required("volumeHandle") }
+      for member in source.members where member.name.hasSuffix(bytes: "SecretRef") {
+        ifObject(member.name, of: source) { validator, secret in
+          validator.requiredTexts(["name"], of: secret)
+          validator.subdomain("name", of: secret)
+          validator.requiredLabel(secret["namespace"]?.string ?? "", "namespace")
+        }
+      }
     default: break
     }
   }
@@ -207,116 +238,8 @@ extension Validator {
     {
       invalid("spec.volumeMode", mode, "field is immutable")
     }
-  }
-}
-
-/// storage.k8s.io/v1 (pkg/apis/storage/validation).
-extension Validator {
-  mutating func storageClass(_ object: JSONObject) {
-    let provisioner = object["provisioner"]?.string ?? ""
-    if provisioner.isEmpty {
-      required("provisioner")
-    } else {
-      invalid(
-        "provisioner", provisioner,
-        NameSyntax.qualifiedNameComplaints(provisioner.lowercased()))
-    }
-    oneOf(["Delete", "Retain"], "reclaimPolicy", of: object)
-    oneOf(["Immediate", "WaitForFirstConsumer"], "volumeBindingMode", of: object)
-  }
-
-  mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    // The built-in class comes back as soon as it is deleted, so only an update can replace it.
-    let isBuiltIn =
-      old["metadata"]?["name"]?.string == DefaultStorageClass.builtIn
-      && old["provisioner"]?.string == DefaultStorageClass.builtInProvisioner
-    if isBuiltIn, object["provisioner"] != old["provisioner"] { return }
-    for field in ["parameters", "provisioner", "reclaimPolicy"] where object[field] != old[field] {
-      forbidden(field, "updates to \(field) are forbidden.")
-    }
-    if object["volumeBindingMode"] != old["volumeBindingMode"] {
-      invalid(
-        "volumeBindingMode", object["volumeBindingMode"]?.string ?? "", "field is immutable")
-    }
-  }
-
-  mutating func volumeAttributesClass(_ object: JSONObject) {
-    driverName("driverName", object["driverName"]?.string ?? "")
-    if object["parameters"]?.object?.isEmpty != false {
-      required("parameters", "must have at least one entry")
-    }
-  }
-
-  mutating func volumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    for field in ["driverName", "parameters"] where object[field] != old[field] {
-      forbidden(field, "updates to \(field) are forbidden.")
-    }
-  }
-
-  mutating func csiDriver(_ object: JSONObject) {
-    driverName("metadata.name", object["metadata"]?["name"]?.string ?? "")
-    within("spec") { validator in
-      let spec = object["spec"]?.object ?? JSONObject()
-      validator.eachText("volumeLifecycleModes", of: spec) { validator, mode in
-        let supported = ["Ephemeral", "Persistent"]
-        if !supported.contains(mode) { validator.unsupported(nil, mode, supported) }
-      }
-      validator.oneOf(
-        ["ReadWriteOnceWithFSType", "None", "File"], "fsGroupPolicy", of: spec)
-    }
-  }
-
-  mutating func csiNode(_ object: JSONObject) {
-    var names: Set<String> = []
-    within("spec") { validator in
-      validator.each("drivers", of: object["spec"]?.object ?? JSONObject()) {
-        validator, driver, _ in
-        let name = driver["name"]?.string ?? ""
-        validator.driverName("name", name)
-        if (driver["nodeID"]?.string ?? "").isEmpty { validator.required("nodeID") }
-        if !names.insert(name).inserted { validator.duplicate("name", name) }
-      }
-    }
-  }
-
-  mutating func volumeAttachment(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      validator.driverName("attacher", spec["attacher"]?.string ?? "")
-      let source = spec["source"]
-      let volume = source?["persistentVolumeName"]?.string ?? ""
-      if source?["inlineVolumeSpec"]?.object == nil, volume.isEmpty {
-        validator.required(
-          "source",
-          "must specify exactly one of inlineVolumeSpec and "
-            + "persistentVolumeName")
-      }
-      let node = spec["nodeName"]?.string ?? ""
-      validator.invalid("nodeName", node, NameSyntax.subdomainComplaints(node))
-    }
-  }
-
-  mutating func volumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    guard object["spec"] != old["spec"] else { return }
-    report(
-      .invalid, "spec", value: GoText.structure("storage.VolumeAttachmentSpec", object["spec"]),
-      "field is immutable")
-  }
-
-  mutating func csiStorageCapacity(_ object: JSONObject) {
-    let name = object["storageClassName"]?.string ?? ""
-    invalid("storageClassName", name, NameSyntax.subdomainComplaints(name))
-    for field in ["capacity", "maximumVolumeSize"] {
-      if let quantity = Quantity(json: object[field]), quantity.isNegative {
-        invalid(field, quantity.description, "must be greater than or equal to 0")
-      }
-    }
-    ifObject("nodeTopology", of: object) { $0.labelSelector($1) }
-  }
-
-  mutating func csiStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    for field in ["nodeTopology", "storageClassName"] where object[field] != old[field] {
-      report(.invalid, field, value: object[field]?.text() ?? "null", "field is immutable")
+    if let affinity = old["spec"]?["nodeAffinity"], affinity != object["spec"]?["nodeAffinity"] {
+      forbidden("spec.nodeAffinity", "field is immutable")
     }
   }
 }

@@ -22,7 +22,7 @@ extension Validator {
 
   /// All that such a container may say (core/v1 EphemeralContainer).
   private static let ephemeralFields: Set<String> = [
-    "args", "command", "env", "envFrom", "image", "imagePullPolicy", "name", "resizePolicy",
+    "args", "command", "env", "envFrom", "image", "imagePullPolicy", "name",
     "securityContext", "stdin", "stdinOnce", "targetContainerName", "terminationMessagePath",
     "terminationMessagePolicy", "tty", "volumeDevices", "volumeMounts", "workingDir",
   ]

@@ -74,7 +74,10 @@ extension Validator {
             + (field == "apiGroups" ? "API groups" : "API versions"))
       }
     }
-    if (rule["resources"]?.array ?? []).isEmpty { required("resources") }
+    requiredLists(["resources"], of: rule)
+    for field in ["apiVersions", "resources"] {
+      eachText(field, of: rule) { if $1.isEmpty { $0.required() } }
+    }
     oneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
 
@@ -90,6 +93,14 @@ extension Validator {
       validator.ifObject("service", of: client) { validator, service in
         for field in ["name", "namespace"] where (service[field]?.string ?? "").isEmpty {
           validator.required(field, "service \(field) is required")
+        }
+        if let path = service["path"]?.string, !path.isEmpty {
+          if !path.hasPrefix(bytes: "/") || path.contains(bytes: "//") {
+            validator.invalid("path", path, "must be an absolute path without empty segments")
+          }
+          for segment in path.split(byte: "/") {
+            validator.invalid("path", path, NameSyntax.subdomainComplaints(String(segment)))
+          }
         }
         if let port = service["port"]?.int64 {
           for complaint in NameSyntax.portNumberComplaints(port) {

@@ -44,7 +44,7 @@ struct FieldWalk: Sendable {
     }
   }
 
-  /// Nil for an element that lacks a key, or that cannot be an element of a set.
+  /// Returns nil for an element that lacks all keys, or that cannot be an element of a set.
   static func path(of value: JSONValue, keys: [MergeShape.Key]?) -> PathElement? {
     guard let keys else {
       switch value {
@@ -55,11 +55,11 @@ struct FieldWalk: Sendable {
     guard let object = value.object else { return nil }
     var fields: [PathElement.KeyField] = []
     for key in keys {
-      guard let value = object[key.name] ?? key.defaultValue else { return nil }
+      guard let value = object[key.name] ?? key.defaultValue else { continue }
       fields.append(PathElement.KeyField(name: key.name, value: value))
     }
     if fields.count > 1 { fields.sort { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) } }
-    return .key(fields)
+    return fields.isEmpty ? nil : .key(fields)
   }
 }
 
