@@ -13,8 +13,10 @@ enum UnsupportedFields {
 
   private static let ignored = "it has no effect"
   private static let refused = "the pod will not start"
+  private static let claim = ["resources.limits", "dataSourceRef.namespace"]
   private static let contexts = [
     "securityContext", "containers[].securityContext", "initContainers[].securityContext",
+    "ephemeralContainers[].securityContext",
   ]
 
   /// `PodWarnings` has the volume types that Kubernetes has removed too.
@@ -31,11 +33,12 @@ enum UnsupportedFields {
         "volumes[].projected.sources[].podCertificate",
       ], refused)
     + rows(
-      contexts.map { $0 + ".windowsOptions" } + ["securityContext.seLinuxChangePolicy"], ignored)
+      contexts.map { $0 + ".windowsOptions" } + ["securityContext.seLinuxChangePolicy"]
+        + claim.map { "volumes[].ephemeral.volumeClaimTemplate.spec.\($0)" }, ignored)
     + rows(contexts.map { $0 + ".seLinuxOptions" }, "containers get no SELinux labels")
 
   private static let byKind: [Kind: [Row]] = [
-    .persistentVolumeClaim: rows(["resources.limits", "dataSourceRef.namespace"], ignored),
+    .persistentVolumeClaim: rows(claim, ignored),
     .deviceClass: rows(["extendedResourceName"], ignored),
     .csiDriver: rows(
       ["nodeAllocatableUpdatePeriodSeconds", "preventPodSchedulingIfMissing"], ignored),

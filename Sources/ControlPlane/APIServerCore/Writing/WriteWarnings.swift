@@ -25,7 +25,8 @@ public enum WriteWarnings {
     case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
       return finalizers(of: object, were: Set(old.meta.finalizers))
     case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
-    case .update(let old, let object):
+    case .update(let old, let object),
+      .updateSubresource(let old, let object, .ephemeralContainers):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
       let before = Set(content(of: old.json, key.kind))
       return content(of: object, key.kind).filter { !before.contains($0) }

@@ -43,7 +43,9 @@ enum Writing {
   ) throws(APIStatus) -> Verdict {
     if let verdict = try write.showCustom(&exchange) { return verdict }
     if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
-      return try write.subresource(subresource, &exchange)
+      let verdict = try write.subresource(subresource, &exchange)
+      exchange.warnings += write.warnings
+      return verdict
     }
     let verdict: Verdict
     switch exchange.info.verb {
