@@ -14,9 +14,13 @@ public struct PolicyStatusReconciler: Reconciler {
   public init() {}
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    guard let new else { return [] }
-    guard new.objectKey?.kind == .customResourceDefinition else { return [.key(new.key)] }
-    return view.objects(.validatingAdmissionPolicy).map { .key($0.key) }
+    // A reconciler that watches definitions also receives the objects of the defined kinds.
+    switch new?.objectKey {
+    case let key? where key.kind == .validatingAdmissionPolicy: [.object(key)]
+    case let key? where key.kind == .customResourceDefinition:
+      view.objects(.validatingAdmissionPolicy).map { .key($0.key) }
+    default: []
+    }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {

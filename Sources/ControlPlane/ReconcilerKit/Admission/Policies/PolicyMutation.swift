@@ -54,8 +54,15 @@ public struct PolicyMutation: Sendable {
       return try JSONPatch(operations).apply(to: .object(object))
     } catch {
       // A failed `test` operation makes the patch conditional.
-      if case .failed(_, .testFailed) = error { return .object(object) }
-      throw ExpressionFailure(text: "the JSON patch does not apply: \(error)")
+      switch error {
+      case .failed(_, .testFailed): return .object(object)
+      case .failed(let index, _), .malformed(let index, _), .unknownOperation(let index, _):
+        let operation = operations.array?[index].text().truncated() ?? ""
+        throw ExpressionFailure(text: "the JSON patch operation \(operation) cannot be applied")
+      case .notAnArray, .tooManyOperations:
+        throw ExpressionFailure(
+          text: "a JSON patch must be a list of at most \(JSONPatch.operationsMax) operations")
+      }
     }
   }
 
