@@ -1,5 +1,6 @@
-"""A CSI driver with its controllers, and a device plugin, for tests. They run in the test's process."""
+"""A CSI driver with its controllers, a device plugin and a DRA driver. They run in the test's process."""
 
+import json
 import os
 import threading
 from collections.abc import Callable, Iterator
@@ -277,3 +278,54 @@ class DevicePlugin:
     def on_start(self, request: Message) -> dict:
         self.starts.append(request.texts(1))
         return {}
+
+
+class DRADriver:
+    """The node side of a DRA driver. It reports a device that is prepared for two claims at once."""
+
+    NAME = "cards.keelson.test"
+    API = "/apis/resource.k8s.io/v1"
+
+    def __init__(self, cluster: lab.Cluster, node: str, device: str) -> None:
+        self.cluster, self.node, self.device = cluster, node, device
+        self.root = kubelet_directory(cluster, node)
+        # The UID of the claim for each prepared device.
+        self.prepared: dict[str, str] = {}
+        self.violations: list[str] = []
+        # Called with the name of each method, after its work and before its response.
+        self.hook: Callable[[str], None] = lambda method: None
+        self.servers: list[grpc.Server] = []
+
+    def start(self) -> None:
+        self.servers = [
+            serve(f"{self.root}/plugins/dra.sock", "k8s.io.kubelet.pkg.apis.dra.v1.DRAPlugin", {
+                "NodePrepareResources": self.prepare, "NodeUnprepareResources": self.unprepare}),
+            serve(f"{self.root}/plugins_registry/dra.sock", "pluginregistration.Registration", {
+                "GetInfo": lambda _: {1: "DRAPlugin", 2: self.NAME, 3: f"{KUBELET}/plugins/dra.sock", 4: ["v1.DRAPlugin"]},
+                "NotifyRegistrationStatus": lambda _: {}})]
+
+    def stop(self) -> None:
+        for server in self.servers:
+            server.stop(0).wait()
+
+    def prepare(self, request: Message) -> dict:
+        namespace, uid, name = (request.message(1).text(field) for field in (1, 2, 3))
+        claim = self.cluster.call("GET", f"{self.API}/namespaces/{namespace}/resourceclaims/{name}")
+        devices = []
+        for result in claim["status"]["allocation"]["devices"]["results"]:
+            device = result["device"]
+            if self.prepared.setdefault(device, uid) != uid:
+                self.violations.append(f"{device} is prepared for two claims")
+            Path("/var/run/cdi").mkdir(exist_ok=True)
+            Path(f"/var/run/cdi/{device}.json").write_text(json.dumps({
+                "cdiVersion": "0.7.0", "kind": f"{self.NAME}/card", "devices": [{"name": device, "containerEdits": {
+                    "env": [f"CARDS={device}"], "deviceNodes": [{"path": "/dev/card", "hostPath": self.device}]}}]}))
+            devices.append({1: [result["request"]], 2: result["pool"], 3: device, 4: [f"{self.NAME}/card={device}"]})
+        self.hook("NodePrepareResources")
+        return {1: {1: uid, 2: {1: devices}}}
+
+    def unprepare(self, request: Message) -> dict:
+        uid = request.message(1).text(2)
+        self.prepared = {device: claim for device, claim in self.prepared.items() if claim != uid}
+        self.hook("NodeUnprepareResources")
+        return {1: {1: uid, 2: {}}}

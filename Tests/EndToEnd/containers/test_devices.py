@@ -12,7 +12,7 @@ import plugins
 RESOURCE = "keelson.test/card"
 # Containers cannot open this device unless it is given to them.
 DEVICE = "/dev/loop-control"
-SCRIPT = "trap exit TERM; echo $CARDS; (exec 3<>/dev/card) && echo opened; echo done; sleep 3600 & wait"
+SCRIPT = "trap exit TERM; echo $CARDS; [ -c /dev/card ] && (exec 3<>/dev/card) && echo opened; echo done; sleep 3600 & wait"
 
 
 def pod(name, count=1, script=SCRIPT, **spec):

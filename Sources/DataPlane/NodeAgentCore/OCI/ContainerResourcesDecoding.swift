@@ -2,12 +2,12 @@ import JSON
 import Objects
 
 extension ContainerResources {
-  /// Reads the `resources` of a container, or of a pod's spec. Claims are refused. Only CPU
-  /// and memory are read here, because only they can be resized.
+  /// Reads the `resources` of a container, or of a pod's spec. Only CPU and
+  /// memory are read here, because only they can be resized.
   init(_ container: PodReader) throws(PodError) {
     let resources = container["resources"]
     let (asked, most) = (resources["requests"], resources["limits"])
-    let refused = resources.fields(besides: ["requests", "limits"])
+    let refused = resources.fields(besides: ["requests", "limits", "claims"])
     guard refused.isEmpty else { throw .notHonoured(fields: refused) }
     limits = try most.amounts()
     requests = try asked.amounts()

@@ -1,0 +1,112 @@
+"""Dynamic Resource Allocation, from a claim to the device in a container."""
+
+import os
+import signal
+
+import lab
+import plugins
+from test_devices import DEVICE, SCRIPT
+
+API, DRIVER = plugins.DRADriver.API, plugins.DRADriver.NAME
+
+
+def pod(name, **claim):
+    return lab.pod(name, SCRIPT, main={"resources": {"claims": [{"name": "card"}]}},
+                   resourceClaims=[{"name": "card", **(claim or {"resourceClaimTemplateName": "any"})}])
+
+
+def spec(*expressions):
+    selectors = [{"cel": {"expression": text}} for text in expressions]
+    return {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": "card", "selectors": selectors}}]}}
+
+
+class Claims(lab.Case):
+    flags = ()
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.claims = f"{API}/namespaces/{cls.namespace}/resourceclaims"
+        cls.driver = plugins.DRADriver(cls.cluster, "n1", DEVICE)
+        cls.driver.start()
+        cls.addClassCleanup(cls.driver.stop)
+        devices = [{"name": name, "capacity": {"memory": {"value": size}}} for name, size in (("a", "1Gi"), ("b", "8Gi"))]
+        for path, name, body in (
+                ("deviceclasses", "card", {"selectors": [{"cel": {"expression": f"device.driver == '{DRIVER}'"}}]}),
+                ("resourceslices", "n1", {"driver": DRIVER, "nodeName": "n1", "devices": devices,
+                                          "pool": {"name": "n1", "generation": 1, "resourceSliceCount": 1}}),
+                (f"namespaces/{cls.namespace}/resourceclaimtemplates", "any", {"spec": spec()})):
+            cls.cluster.call("POST", f"{API}/{path}", {"metadata": {"name": name}, "spec": body})
+
+    def tearDown(self):
+        for each in self.get("")["items"]:
+            self.delete(each["metadata"]["name"])
+            self.wait_gone(each["metadata"]["name"])
+        lab.until(lambda: not any(claim["status"] for claim in self.cluster.call("GET", self.claims)["items"]), "free devices")
+        self.assertEqual((self.driver.prepared, self.driver.violations), ({}, []))
+
+    def output(self, name):
+        return self.wait_log(name, "done\n").splitlines()[:-1]
+
+    def start(self, manifest):
+        self.create(manifest)
+        return self.output(manifest["metadata"]["name"])
+
+    def wait_unschedulable(self, name):
+        self.wait(name, lambda found: any(each.get("reason") == "Unschedulable" for each in found["status"].get("conditions", [])))
+
+    def kill(self, process):
+        old = self.cluster.pid(process)
+        os.kill(old, signal.SIGKILL)
+        return old
+
+    def test_a_device_has_one_pod_across_restarts_of_the_agent(self):
+        self.assertEqual(self.start(pod("first")), ["a", "opened"])
+        self.kill("n1")
+        self.assertEqual(self.start(pod("second")), ["b", "opened"])
+        self.create(pod("third"))
+        self.wait_unschedulable("third")
+        self.kill("n1")
+        self.delete("first")
+        self.assertEqual(self.output("third"), ["a", "opened"])
+        self.assertEqual(lab.status(self.get("second"))["restartCount"], 0)
+
+    def test_the_agent_is_killed_before_it_reads_each_response(self):
+        pending = {"NodePrepareResources", "NodeUnprepareResources"}
+
+        def kill_once(method):
+            if method in pending:
+                pending.remove(method)
+                self.kill("n1")
+        self.driver.hook = kill_once
+        self.assertEqual(self.start(pod("first")), ["a", "opened"])
+        self.delete("first")
+        self.wait_gone("first")
+        self.assertEqual(pending, set())
+
+    def test_a_device_waits_for_a_pod_that_was_deleted_by_force(self):
+        for name in "first", "second":
+            self.start(pod(name))
+        self.create(pod("third"))
+        agent = self.cluster.pid("n1")
+        os.kill(agent, signal.SIGSTOP)
+        self.delete("first", gracePeriodSeconds=0)
+        self.wait("third", lambda found: "nodeName" in found["spec"])
+        os.kill(agent, signal.SIGKILL)
+        self.assertEqual(self.output("third"), ["a", "opened"])
+
+    def test_a_shared_claim_stays_prepared_until_its_last_pod_ends(self):
+        large = f"device.capacity['{DRIVER}'].memory.compareTo(quantity('4Gi')) > 0"
+        self.cluster.call("POST", self.claims, {"metadata": {"name": "shared"}, "spec": spec(large)})
+        for name in "first", "second":
+            self.assertEqual(self.start(pod(name, resourceClaimName="shared")), ["b", "opened"])
+        self.cluster.call("DELETE", f"{self.claims}/shared")
+        self.delete("first")
+        self.wait_gone("first")
+        self.assertEqual(list(self.driver.prepared), ["b"])
+        self.assertIn("deleted,allocated,reserved", self.kubectl("get", "resourceclaim", "shared").stdout)
+
+    def test_a_container_that_does_not_name_the_claim_gets_no_device(self):
+        manifest = pod("first")
+        del manifest["spec"]["containers"][0]["resources"]
+        self.assertNotIn("opened", self.start(manifest))
