@@ -258,7 +258,6 @@ oldSelf in messageExpression, not in the rule:
 "`self.a-b`": {ruled: *object, rule: {rule: self.a-b > 1}}
 "`self['a-b']`": {ruled: *object, rule: {rule: "self['a-b'] > 1"}}
 "`self.`a-b``": {ruled: *object, rule: {rule: "self.`a-b` > 1"}}
-semver (library of 1.33): {ruled: {type: string}, rule: {rule: isSemver(self)}}
 two-variable all:
   ruled: &integers {type: array, items: {type: integer}}
   rule: {rule: "self.all(i, x, x > i)"}

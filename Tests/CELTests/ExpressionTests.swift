@@ -42,6 +42,20 @@ import Testing
         "ERROR: <input>:2:10: Syntax error: mismatched input '<EOF>'"))
   }
 
+  /// The precedence of versions is from section 11 of the Semantic Versioning specification.
+  @Test(arguments: [
+    "isSemver('1.0.0') && !isSemver('1.0') && !isSemver('01.0.0') && isSemver('v1.0', true)",
+    "semver('1.0.0-alpha.1').isLessThan(semver('1.0.0-alpha.beta'))",
+    "semver('1.0.0-beta.11').isGreaterThan(semver('1.0.0-beta.2'))",
+    "semver('1.0.0-rc.1').compareTo(semver('1.0.0')) == -1 && semver('1.2.3').minor() == 2",
+    "[1, 2, 3, 4].slice(1, 3) == [2, 3] && [[1], [2, 3]].flatten() == [1, 2, 3]",
+    "[3, 1, 3].distinct().sort() == [1, 3] && lists.range(3).reverse() == [2, 1, 0]",
+    "['aa', 'b'].sortBy(e, size(e)) == ['b', 'aa']",
+  ])
+  func `can compare versions and transform lists`(text: String) throws {
+    #expect(try result(text) == "true")
+  }
+
   @Test func `knows its type, and the variables that it reads`() throws {
     let variables = ["self": object, "oldSelf": object]
     let expression = try CEL.Expression(

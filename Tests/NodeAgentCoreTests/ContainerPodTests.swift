@@ -70,7 +70,7 @@ import Testing
   }
 
   @Test(arguments: [
-    (#""resourceClaims":[{"name":"gpu"}],"#, "", "spec.resourceClaims"),
+    (#""schedulingGroup":{"podGroupName":"a"},"#, "", "spec.schedulingGroup"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
   func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {

@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test func `do not wait for one that cannot go on, or that was deleted`() {
-    let refused = #""resourceClaims":[{"name":"gpu"}],"#
+    let refused = #""schedulingGroup":{"podGroupName":"a"},"#
     let lacking = """
       "initContainers":[{"name":"first","image":"web:1","envFrom":[{"secretRef":{"name":"no"}}]}],
       """

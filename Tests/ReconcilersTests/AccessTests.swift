@@ -59,8 +59,8 @@ import Testing
     let policy = BootstrapPolicy.kubernetes
     let own = (policy.roles + policy.bindings).filter { $0.key.kind.plural == file }
     let wanted = try FreshCluster.objects(file)
-    // Kubernetes has system:aggregated-metrics-reader only with a metrics-server.
-    #expect(own.count == wanted.count + (file == "clusterroles" ? 1 : 0))
+    // Kubernetes gets the roles for metrics from the servers that provide them.
+    #expect(own.count == wanted.count + (["clusterroles": 2, "clusterrolebindings": 1][file] ?? 0))
     for (name, json) in wanted {
       let found = own.first { key, _ in
         (key.namespace.isEmpty ? "" : key.namespace + "/") + key.name == name

@@ -231,11 +231,6 @@ import Testing
     }
   }
 
-  @Test func `a pod that claims devices stays, and is told so`() {
-    let pod = podObject("p", spec: ["resourceClaims": [["name": "gpu"]]])
-    #expect(outcome([nodeObject("n")], [pod]).contains("the pod requests devices"))
-  }
-
   @Test func `a volume's zone label keeps its pod in those zones`() {
     let zone = "topology.kubernetes.io/zone"
     let volume = StorageScene.volume("v").setting(["metadata", "labels", zone], "a__b")

@@ -330,7 +330,7 @@ import Testing
       podObject("device", spec: ["resourceClaims": [["name": "gpu", "resourceClaimName": "gpu"]]]),
       podObject("other", spec: ["schedulerName": "volcano"]))
     #expect(scene.why(.pod, "gated").contains("because it has the scheduling gate a.io/wait;"))
-    #expect(scene.why(.pod, "device").contains("because the pod requests devices"))
+    #expect(scene.why(.pod, "device").contains("resourceclaim \"gpu\" not found"))
     #expect(
       scene.why(.pod, "other").contains("because it requests the scheduler volcano, which has not"))
   }

@@ -53,8 +53,8 @@ import Testing
   @Test func `is asserted or named as left out`() throws {
     let tables = try Table.read()
     let asserted = tables.filter { Self.leftOut[$0.name] == nil }
-    #expect(tables.count == 56 && Set(tables.map(\.name)).count == 56)
-    #expect(asserted.count == 56 - Self.leftOut.count)
+    #expect(tables.count == 63 && Set(tables.map(\.name)).count == 63)
+    #expect(asserted.count == 63 - Self.leftOut.count)
     for table in asserted {
       let rows = table.rows.map { $0[table.nameColumn] }
       #expect(table.objects.map { $0["cell"] ?? .null } == rows, "\(table.name)")

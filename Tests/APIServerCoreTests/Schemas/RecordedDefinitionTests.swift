@@ -59,9 +59,9 @@ import Testing
         in: schema(rules), at: "s", hasStatus: false, replacing: [schema(stored)]
       ).map(\.path)
     }
-    #expect(errors(["true", "isSemver('1')"], replacing: ["isSemver('1')"]) == [])
+    #expect(errors(["true", "unknown('1')"], replacing: ["unknown('1')"]) == [])
     #expect(
-      errors(["isSemver('1')", "isSemver('2')"], replacing: ["isSemver('1')"])
+      errors(["unknown('1')", "unknown('2')"], replacing: ["unknown('1')"])
         == ["s.x-kubernetes-validations[1].rule"])
   }
 
