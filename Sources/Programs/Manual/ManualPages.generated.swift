@@ -483,7 +483,7 @@ kubectl delete pvc data-database-0        # the data is preserved until you dele
 This page lists the most common differences that affect manifests and tools written for Kubernetes, k3s or etcd. For
 details, run `keelson help PAGE`, where `PAGE` is the value in a table's Page column.
 
-Keelson is an independent implementation. It serves the **Kubernetes 1.33** API and the **etcd v3** API. Where etcd
+Keelson is an independent implementation. It serves the **Kubernetes 1.36** API and the **etcd v3** API. Where etcd
 versions differ, it follows **etcd 3.6**.
 
 ```sh
@@ -497,17 +497,28 @@ keelson store version             # show the etcd API version
 | Feature | Status in Keelson | Page |
 |---|---|---|
 | `iscsi` and cloud disk volumes | A pod that uses them does not start; use a CSI driver | `volumes`, `csi` |
-| Dynamic Resource Allocation (`resourceClaims`) | Not supported; use a device plugin | `devices` |
 | CRI runtimes, gVisor, Kata Containers | Not supported; containers run with runc, crun or a compatible OCI runtime | `runtimes` |
 | SELinux labels | Not set; where SELinux is enforcing, options that would confine a container are rejected | `containers` |
-| Custom and external metrics for autoscaling | The metric types `Pods`, `Object` and `External` fail | `autoscaling` |
 | Scheduler extenders | Not supported | `scheduler` |
 | Cluster-wide Pod Security defaults and exemptions | Not supported; label each namespace | `pod-security` |
-| MutatingAdmissionPolicy | Not supported; use a mutating webhook | `admission` |
 | Audit webhooks | Not supported; audit events are written to a log file | `audit` |
 | IPv6-only clusters | Not supported; dual-stack is supported, with IPv4 as the primary family | `dual-stack` |
-| A custom IPv4 Service range | The range is always 10.96.0.0/16; additional ServiceCIDRs have no effect | `up` |
+| A custom IPv4 Service range | The first range is always 10.96.0.0/16; you can add ServiceCIDRs | `services` |
 | Topology-aware routing hints | Ignored; use `trafficDistribution` | `services` |
+
+Keelson has no feature gates. Alpha features are not implemented, nor are the following features of Kubernetes 1.34 to
+1.36. If a pod, a Service or a PersistentVolumeClaim sets a field that Keelson does not implement, the API server rejects
+the request or returns a warning that names the field.
+
+| Feature | Behavior in Keelson |
+|---|---|
+| Resizing of pod-level resources | The request is rejected; resize the containers instead |
+| Several features of Dynamic Resource Allocation | See `keelson help devices` |
+| Constrained impersonation | Only the verb `impersonate` permits impersonation |
+| Credential checks for cached images | Every pod can use an image that is already on its node, unless its `imagePullPolicy` is `Always` |
+| Strict validation of IP addresses | An ambiguous address, such as one with leading zeros, causes a warning |
+| Device health in pod status, pressure stall metrics, `declaredFeatures` of nodes, `observedGeneration` of CRDs | Not reported |
+| `/statusz` and `/flagz` | Not served; use `keelson status` |
 
 ## Cluster components
 
@@ -532,6 +543,7 @@ keelson store version             # show the etcd API version
 | Preemption | Preemption can violate a PodDisruptionBudget only to schedule a pod with one of the two system-critical priority classes | `scheduler` |
 | `local-path` volumes | Where possible, the node reserves and enforces the requested size; k3s uses a plain directory | `storage` |
 | CSI volumes of a failed node | Never detached after a timeout; use the `out-of-service` taint | `csi` |
+| Validation errors | Many messages are worded as in Kubernetes 1.33 | `apiserver` |
 | `kubectl explain` | The descriptions of fields are Keelson's own, which fails one conformance test | `apiserver` |
 | CronJob time zones | Schedules use UTC unless you set `timeZone`; the host's time zone is ignored | `jobs` |
 
@@ -2159,6 +2171,9 @@ The grace period includes the time spent in the `preStop` hook. If the hook is s
 expires, the hook is interrupted and the container gets 2 more seconds. Sidecars stop last, in reverse order, and do not
 prevent a pod from succeeding.
 
+An init container can write environment variables for later containers to an `emptyDir` volume, as lines of the form
+`KEY='value'`. Read one with `valueFrom: {fileKeyRef: {volumeName: VOLUME, path: FILE, key: KEY}}`.
+
 ## Troubleshoot a waiting container
 
 `keelson why pod/NAME` and `kubectl describe pod` show why a container is waiting. The node keeps trying to start the
@@ -2182,6 +2197,16 @@ container has run for 10 minutes. Failed image pulls are retried with the same b
 
 Each time a container starts, the node resolves the container's environment variables again and applies
 `imagePullPolicy`. After a reboot of the host, init containers run again.
+
+A container's own `restartPolicy` overrides the pod's. With it, `restartPolicyRules` can select an action by exit code.
+`Restart` restarts the container. `RestartAllContainers` kills all of the pod's containers, and starts them again from
+the first init container. The pod keeps its IP address and its volumes.
+
+```yaml
+  - name: main
+    restartPolicy: Never
+    restartPolicyRules: [{action: Restart, exitCodes: {operator: In, values: [42]}}]
+```
 
 ## Readiness
 
@@ -2249,7 +2274,6 @@ and Secrets. They differ from container pods as follows:
 
 ## Limits
 
-- A pod is rejected if it has `resourceClaims`.
 - A pod that mounts a service account token, as most pods do, can start only while an API server is available.
 
 """#),
@@ -3155,6 +3179,9 @@ A node has a CSINode once a driver has registered on it.
 A deleted pod stays `Terminating` until its NFS and CSI volumes are unmounted. Therefore, delete a driver's pods and
 volumes before you uninstall the driver.
 
+To change the parameters of a volume, create a VolumeAttributesClass and set `volumeAttributesClassName` in the PVC. The
+driver's resizer applies the change.
+
 ## When a node fails
 
 A `ReadWriteOnce` volume is attached to one node at a time. A pod on another node waits with a `Multi-Attach error`
@@ -3223,9 +3250,49 @@ plugin, the resource's capacity is 0. An extended resource that no plugin has pr
 
 Plugins register in `/var/lib/kubelet`. For several nodes on one host, see `keelson help csi`.
 
+## Dynamic Resource Allocation
+
+With Dynamic Resource Allocation (DRA), a driver publishes the devices of each node in ResourceSlices, and a pod selects
+devices by their attributes. Keelson serves `resource.k8s.io/v1` and the kubelet's DRA APIs `v1` and `v1beta1`. Install
+the driver, which also creates a DeviceClass, and then request a device:
+
+```yaml
+apiVersion: resource.k8s.io/v1
+kind: ResourceClaimTemplate
+metadata: {name: large-gpu}
+spec:
+  spec:
+    devices:
+      requests:
+      - name: gpu
+        exactly:
+          deviceClassName: gpu.example.com
+          selectors:
+          - cel: {expression: "device.capacity['gpu.example.com'].memory.compareTo(quantity('16Gi')) >= 0"}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: trainer}
+spec:
+  resourceClaims: [{name: gpu, resourceClaimTemplateName: large-gpu}]
+  containers:
+  - {name: trainer, image: busybox, command: [sleep, "3600"], resources: {claims: [{name: gpu}]}}
+```
+
+A template gives each pod its own ResourceClaim. To share devices between pods, create a ResourceClaim and name it in
+`resourceClaimName`. `kubectl get resourceclaims` shows each claim's state, and `kubectl describe pod` shows why no
+devices were found.
+
+The scheduler supports `firstAvailable`, `allocationMode: All`, constraints, shared counters and device taints.
+`adminAccess` requires the label `resource.kubernetes.io/admin-access=true` on the namespace.
+
+The driver prepares a claim before the pod's first container starts, and unprepares it after the claim's last pod on the
+node has ended. The node records this on disk. After a forced deletion, the next pod waits until the device is
+unprepared. If a driver stays unregistered for 30 seconds, the node deletes that driver's ResourceSlices.
+
 ## Container Device Interface
 
-A plugin can name Container Device Interface (CDI) devices. The node reads their definitions from `/etc/cdi` and
+A plugin or DRA driver can name Container Device Interface (CDI) devices. The node reads their definitions from `/etc/cdi` and
 `/var/run/cdi` at each start of the container. It applies device files, mounts, environment variables, groups, and the
 hooks that run before the container starts. A definition with any other edit, or with a `poststart` or `poststop` hook,
 keeps the container from starting, and the error names the field.
@@ -3252,7 +3319,11 @@ requests several page sizes, name one in the medium, as in `HugePages-2Mi`.
 
 ## Limits
 
-- Dynamic Resource Allocation (`resourceClaims`) and the pod resources API are not supported.
+- The pod resources API is not supported.
+- DRA does not support `extendedResourceName`, `allowMultipleAllocations` or `bindingConditions`, and a `NoExecute` taint
+  evicts no pods. The API server warns about each of these.
+- Permission to update `resourceclaims/status` covers the whole status. Kubernetes 1.36 also requires permissions for
+  `resourceclaims/binding` and `resourceclaims/driver`.
 - The node does not align devices with CPUs by NUMA node.
 - Pods that run directly on the host, without containers, get no allocation. They can access all devices.
 
@@ -3498,7 +3569,7 @@ if they are less than one minute old.
 ## HorizontalPodAutoscaler
 
 An HPA can scale a Deployment, ReplicaSet, StatefulSet or ReplicationController. It can also scale a custom resource
-whose scale subresource has a `labelSelectorPath`. The supported metrics are `cpu` and `memory`, for entire pods (type
+whose scale subresource has a `labelSelectorPath`. The resource metrics are `cpu` and `memory`, for entire pods (type
 `Resource`) or for one container (type `ContainerResource`).
 
 The HPA controller calculates the replica count once per sync period (15s by default) and whenever the HPA's spec
@@ -3518,6 +3589,27 @@ changes:
 
 A workload with 0 replicas is not scaled. If an HPA does not scale, its conditions in `kubectl describe hpa` show the
 reason. If the same warning recurs, the HPA records only one event.
+
+## Custom and external metrics
+
+For the metric types `Pods`, `Object` and `External`, the HPA queries the adapter that is registered for
+`custom.metrics.k8s.io` or `external.metrics.k8s.io`, such as KEDA. Without an adapter, it queries the monitoring add-on
+(`keelson addon enable monitoring`):
+
+```yaml
+  metrics:
+  - type: Pods
+    pods: {metric: {name: http_requests}, target: {type: AverageValue, averageValue: "50"}}
+```
+
+With the add-on, the metric `NAME` is the gauge `NAME`, or the per-second rate of the counter `NAME_total` over two
+minutes. The metric's `selector` matches series labels. An HPA cannot read series of other namespaces.
+
+| Type | Series that are added up |
+|---|---|
+| `Pods` | For each pod, those with its name in the label `pod` |
+| `Object` | Those with the object's name in the label of its lowercase kind, such as `service` |
+| `External` | All in the HPA's namespace, and all without a `namespace` label |
 
 ## Controller flags
 
@@ -3553,7 +3645,6 @@ keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key 
 
 ## Limits
 
-- The metric types `Pods`, `Object` and `External` are not supported. An HPA that uses them reports an error.
 - The controller manager keeps each HPA's scaling history only in memory, so a newly elected leader starts with no
   history. The new leader waits a full stabilization window before it scales down. It does not know how many replicas
   the previous leader added or removed, so the HPA can temporarily scale faster than the policies in `behavior` allow.
@@ -3697,8 +3788,7 @@ pods, as with anti-affinity.
 
 ## Limits
 
-- Dynamic resource allocation is not supported: a pod with `resourceClaims` stays `Pending` with an explanatory message.
-- Scheduler extenders and per-node volume limits are not supported.
+- Scheduler extenders are not supported.
 - `matchLabelKeys` in a pod affinity term uses the pod's current labels. Unlike Kubernetes, Keelson does not add the
   label values to the term's `labelSelector`. The stored selector therefore stays the same as in your manifest, so you
   can reapply the manifest.
@@ -3800,7 +3890,7 @@ Deleting a CRD deletes all of its custom resources. Until the finalizers of thos
 and new objects of its kind are rejected. `kubectl describe crd NAME` shows the CRD's conditions, including name
 conflicts with other CRDs.
 
-## Differences from Kubernetes 1.33
+## Differences from Kubernetes
 
 - Only established CRDs reserve the names in their `spec.names`, so a new CRD with a name conflict does not block other
   CRDs. If two new CRDs request the same name, only the one that was created first is established.
@@ -3812,7 +3902,7 @@ conflicts with other CRDs.
   request that sends a custom resource as protobuf fails with status 415.
 - Server-side apply detects conflicts by field path, without version conversion. If a conversion webhook moves a field
   to a different path, conflicts on that field between different versions go undetected.
-- As in Kubernetes 1.34, server-side apply fails with status 422 if a non-nullable field would become null. This
+- As in Kubernetes, server-side apply fails with status 422 if a non-nullable field would become null. This
   happens, for example, if you remove a map's last entry by setting the map to `{}`. Omit the map from the manifest
   instead.
 - Server-side apply treats a list of objects with `x-kubernetes-list-type: set` as atomic.
@@ -3890,7 +3980,6 @@ legacy discovery and in `/openapi/v3`.
   `v1beta1.metrics.k8s.io`. Before you install metrics-server with Helm, run
   `kubectl delete apiservice v1beta1.metrics.k8s.io`, because Helm does not adopt existing objects. You cannot replace other built-in API groups: Keelson ignores `spec.service` in their
   APIServices.
-- HorizontalPodAutoscalers do not query extension API servers for custom or external metrics (`keelson help autoscaling`).
 - `/openapi/v2` does not include the APIs of extension API servers.
 - Keelson does not delete the objects that an extension API server stores when their namespace or owner is deleted.
 
@@ -4075,6 +4164,16 @@ starts the proxy.
 
 For external access, see `keelson help load-balancers` and `keelson help ingress`. For IPv6, see
 `keelson help dual-stack`.
+
+To get more cluster IPs, add a ServiceCIDR. It becomes `Ready` unless it overlaps a node's address or pod range. Its
+deletion waits until no Service needs it.
+
+```yaml
+apiVersion: networking.k8s.io/v1
+kind: ServiceCIDR
+metadata: {name: extra}
+spec: {cidrs: [10.200.0.0/24]}
+```
 
 ## Session affinity and traffic policies
 
@@ -5969,8 +6068,8 @@ label, the `enforce` level also produces warnings.
 
 The namespace labels `enforce-version`, `warn-version` and `audit-version` (prefix `pod-security.kubernetes.io/`) pin a
 level to its definition in a Kubernetes version, such as `v1.25`. The default, `latest`, uses the definition in
-Kubernetes 1.33. If the label's value is `v1.34` or later, `baseline` also forbids the field `host` in probes and
-lifecycle hooks. Invalid label values are rejected.
+Kubernetes 1.36. From `v1.34`, `baseline` also forbids the field `host` in probes and lifecycle hooks.
+Invalid label values are rejected.
 
 ## Levels
 
@@ -6034,8 +6133,8 @@ the namespace, and returns warnings for those that violate the new level.
 # Admission policies and webhooks
 
 Admission control lets you reject or modify objects before they are stored. A ValidatingAdmissionPolicy checks objects
-with Common Expression Language (CEL) expressions and needs no server. An admission webhook is your own HTTPS server,
-and can also modify objects. Policies and webhooks work as in Kubernetes 1.33, except as noted on this page.
+with Common Expression Language (CEL) expressions, and a MutatingAdmissionPolicy modifies them. An admission webhook is
+your own HTTPS server. Policies and webhooks work as in Kubernetes 1.36, except as noted on this page.
 
 This policy limits Deployments to five replicas in namespaces with the label `stage=test`:
 
@@ -6071,9 +6170,9 @@ subresource `deployments/scale` in the policy's rules.
 
 1. The object's name, UID and default values are set. A pod also gets its priority, its default resource limits, and the
    volume for its service account token.
-2. Mutating webhooks are called one at a time, sorted by the names of their configurations. If a webhook modifies the
-   object, the values from step 1 (such as the name, UID and defaults) are filled in again. A webhook with
-   `reinvocationPolicy: IfNeeded` is called again if the object changed after its first call.
+2. Mutating admission policies are applied. Then mutating webhooks are called one at a time, sorted by the names of their
+   configurations. After a modification, the values from step 1 are filled in again. A policy or webhook with
+   `reinvocationPolicy: IfNeeded` runs again if the object changed after its first run.
 3. The object is validated.
 4. Validating admission policies are evaluated.
 5. Validating webhooks are called in parallel.
@@ -6131,7 +6230,34 @@ If a policy's CEL expression causes a runtime error, the validation fails, unles
 `POLICY/KEY`: the policy's name, then the entry's `key`.
 
 You cannot create or update a policy if its expressions do not compile. The controller manager also type-checks the
-expressions against the built-in kinds in the policy's rules, and reports problems as warnings in `status.typeChecking`.
+expressions against the kinds in the policy's rules, and reports problems as warnings in `status.typeChecking`.
+
+## Mutating admission policies
+
+This policy adds a label to new Deployments. It has the same variables, parameters and `failurePolicy` as a validating
+policy:
+
+```yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: {name: team}
+spec:
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [deployments]}
+  reinvocationPolicy: Never
+  mutations:
+  - patchType: ApplyConfiguration
+    applyConfiguration: {expression: "Object{metadata: Object.metadata{labels: {'team': 'shop'}}}"}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: team}
+spec: {policyName: team}
+```
+
+An `ApplyConfiguration` is merged as in server-side apply. To remove or replace a field, use `patchType: JSONPatch`, with
+a `jsonPatch.expression` such as `[JSONPatch{op: 'remove', path: '/spec/paused'}]`.
 
 ## Admission webhooks
 
@@ -6234,8 +6360,6 @@ organization `system:masters`.
 - If a webhook matches `customresourcedefinitions/status`, a new CustomResourceDefinition is not usable immediately. The
   controller manager sets the definition's `Established` condition shortly after the create request returns.
 - `/metrics` has no per-webhook metrics.
-- MutatingAdmissionPolicy, which is an alpha feature in Kubernetes 1.33, is not supported.
-- CEL expressions are not type-checked against the schemas of custom resources.
 - A time zone in a CEL expression must be `UTC` or an offset, as in `getHours('+02:00')`. Unlike in Kubernetes, names such
   as `Europe/Berlin` cause an error.
 
@@ -7762,7 +7886,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.33.0+keelson-0.1.9`.
+node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.10`.
 
 ## Version skew policy
 
@@ -7807,6 +7931,7 @@ workloads.
 | The seccomp profile `RuntimeDefault` | Containers cannot create Linux namespaces. Image builds require the same Keelson version on nodes and control plane hosts. | `keelson help containers` |
 | `kubernetes.io/enforce-mountable-secrets` on a ServiceAccount | New pods can use only the Secrets that the ServiceAccount lists. | |
 | A ResourceQuota with the scope `VolumeAttributesClass` | The quota limits PersistentVolumeClaims. | |
+| The `baseline` or `restricted` level without a pinned version | New pods cannot set `host` in a probe or lifecycle hook. | `keelson help pod-security` |
 | Resource requests for all of a node's memory | Part of the memory is reserved for the host, so such pods might not fit. | `keelson help nodes` |
 | A store member that requires client certificates but listens on `http://` | The member does not start. | `keelson help store` |
 
@@ -8969,7 +9094,7 @@ quorum. `/metrics` uses the metric names of kube-apiserver.
 - **Authentication and authorization:** client certificates, bearer tokens, impersonation, and RBAC with the default
   Kubernetes roles. Service account tokens are signed with ES256.
 - **Formats:** JSON, YAML, protobuf and tables; JSON patch, merge patch, strategic merge patch, and server-side apply with
-  managed fields. Discovery and OpenAPI cover every kind in Kubernetes 1.33.
+  managed fields. Discovery and OpenAPI cover every kind in Kubernetes 1.36.
 - **Protocols:** HTTP/1.1 and HTTP/2 on the same port.
 - **Compression:** if the client accepts gzip, responses larger than 128 KiB are compressed. Watches, logs and responses
   over loopback are never compressed.
@@ -9130,7 +9255,6 @@ object exceeds one of these two limits, you can still read it, delete it, or upd
 
 - The API server does not encrypt individual resources such as Secrets. For encryption at rest, encrypt the store's files
   (`keelson help encryption`).
-- Creating a second ServiceCIDR does not extend the range of cluster IPs for Services.
 - Each API server retains the last 20,000 changes, up to 32 MiB, so that clients can resume watches. A watch that starts
   before the oldest retained change fails with status 410, and the client must list the objects again.
 - The API server buffers up to 256 KiB of unread data for each connection. It closes the connection if the client reads
@@ -11647,6 +11771,9 @@ flags:
 | `ephemeral-volume` | Creates a PVC for each `ephemeral` volume of a pod |
 | `storage-protection` | Delays the deletion of PVCs and PersistentVolumes while they are in use |
 | `service-address` | Maintains the ServiceCIDR for `--service-cidr` and an IPAddress per allocated address; releases unused addresses and node ports |
+| `service-cidr` | Marks additional ServiceCIDRs as ready, and delays their deletion while they are in use |
+| `resource-claim` | Creates ResourceClaims from templates, and frees their devices: `keelson help devices` |
+| `volumeattributesclass-protection` | Delays the deletion of VolumeAttributesClasses while they are in use |
 | `validatingadmissionpolicy-status` | Writes type-checking results to the status of admission policies: `keelson help admission` |
 | `flow-control` | Creates the default Kubernetes FlowSchemas and priority levels: `keelson help apiserver` |
 | `apiservice-registration` | Creates an APIService for each built-in API group |
@@ -12092,7 +12219,7 @@ Add your reconciler to the list in `Sources/Programs/Manual/Pages/internals/reco
 
 1. Find the kind's row in `Sources/Kubernetes/Objects/schema/resources.txt`. To make Keelson store objects of this kind,
    add the word `kept` after `namespaced` or `cluster`. The file `types.txt` in the same directory already contains
-   every type of Kubernetes 1.33.
+   every stable type of Kubernetes.
 2. Run `python3 Sources/Kubernetes/Objects/schema/generate.py`. Objects of the kind are then stored under
    `/registry/<plural>/`. You do not need to change the store's access roles for this prefix. `keelson apply`, `get` and
    `delete` accept the kind's singular, plural and short names. `keelson apply` validates objects against the kind's
@@ -12100,7 +12227,18 @@ Add your reconciler to the list in `Sources/Programs/Manual/Pages/internals/reco
 3. If the kind has its own defaults or validation rules, add a row to `Sources/ControlPlane/ObjectRules/KindRules.swift`. Without
    a row, only metadata and field types are validated.
 4. If Swift code needs to refer to the kind, add a constant to `Sources/Kubernetes/Objects/Kind.swift`.
-5. If the kind needs a controller, follow "Add a reconciler".
+5. Add a sample to `Fixtures/patches/kinds.yaml`, for the differential test.
+6. If the kind needs a controller, follow "Add a reconciler".
+
+## Move to the next Kubernetes version
+
+1. In `Sources/Kubernetes/Objects/schema`, run `python3 update.py DIRECTORY` with a source tree of that version. It prints
+   the changed types and fields. Then run `generate.py` and `generate_views.py`, and describe the new fields.
+2. Run `Tests/EndToEnd/run containers/test_schema_fields`. It fails for each new field of a pod, a Service or a claim.
+   Implement the field and add it to `Fixtures/patches/implemented.yaml`, or add a warning to `UnsupportedFields.swift`.
+3. Run `Tests/EndToEnd/patches/differential.py --peer DIRECTORY` with that version's kube-apiserver and etcd. Fix each
+   difference, or give its reason in `write_differences.py`. Renew the recording with `--record`.
+4. List the missing features in `keelson help differences`, and change `KubernetesVersion.swift`.
 
 ## Add an add-on controller
 
@@ -12227,8 +12365,8 @@ The following data has been converted to Keelson's own formats, and in some case
 
 | Data | Source and version | Copyright holder | License |
 |---|---|---|---|
-| API resource list, type schemas and protobuf field numbers | Kubernetes 1.33.13 | The Kubernetes Authors | Apache-2.0 |
-| Default RBAC roles and bindings, flow schemas and priority levels | Kubernetes 1.33 | The Kubernetes Authors | Apache-2.0 |
+| API resource list, type schemas and protobuf field numbers | Kubernetes 1.36.2 | The Kubernetes Authors | Apache-2.0 |
+| Default RBAC roles and bindings, flow schemas and priority levels | Kubernetes 1.33 to 1.36 | The Kubernetes Authors | Apache-2.0 |
 | Protobuf messages and services of the etcd v3 API | etcd 3.6, with fields from 3.7 and 3.8 | The etcd Authors | Apache-2.0 |
 | Protobuf messages of the gRPC health service | gRPC, `grpc.health.v1` | The gRPC Authors | Apache-2.0 |
 | Time zone rules for CronJobs | IANA time zone database 2026f | None | Public domain |
@@ -12250,7 +12388,7 @@ scripts work unchanged. Keelson is not affiliated with these projects.
 
 | Project | Reproduced material | Copyright holder | License |
 |---|---|---|---|
-| Kubernetes 1.33 and 1.34 | Defaults, validation and admission messages, events, table columns, metric names and masked container paths | The Kubernetes Authors | Apache-2.0 |
+| Kubernetes 1.33 to 1.36 | Defaults, validation and admission messages, events, table columns, metric names and masked container paths | The Kubernetes Authors | Apache-2.0 |
 | etcd and etcdctl | Error messages, flags, output formats and metric names | The etcd Authors | Apache-2.0 |
 | Prometheus 2.42 | PromQL and HTTP API names and error messages | The Prometheus Authors | Apache-2.0 |
 | CEL for Go | Function names and error messages | Google LLC | Apache-2.0 |
