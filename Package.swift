@@ -114,7 +114,8 @@ let table = [
     "ReconcilerKit", "ControlPlane", .pure,
     ["Base", "JSON", "Objects", "CEL", "Schemas", "NetworkModel"]),
   Row(
-    "ObjectRules", "ControlPlane", .pure, ["Base", "JSON", "Objects", "Schemas", "ReconcilerKit"],
+    "ObjectRules", "ControlPlane", .pure,
+    ["Base", "JSON", "CEL", "Objects", "Schemas", "ReconcilerKit"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
     "Registry", "ControlPlane", .pure,

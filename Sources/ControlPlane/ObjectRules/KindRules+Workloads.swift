@@ -112,7 +112,12 @@ extension KindRules {
     update: { $0.volumeAttributesClassUpdate($1, replacing: $2) })
 
   private static let csiDriver = KindRules(
-    defaults: { DefaultRows.csiDriver.apply(to: &$0) }, content: { $0.csiDriver($1) },
+    defaults: { driver in
+      if driver["spec"]?["volumeLifecycleModes"] == [] {
+        driver.edit("spec") { $0["volumeLifecycleModes"] = nil }
+      }
+      DefaultRows.csiDriver.apply(to: &driver)
+    }, content: { $0.csiDriver($1) },
     update: { $0.csiDriverUpdate($1, replacing: $2) })
 
   private static let csiNode = KindRules(

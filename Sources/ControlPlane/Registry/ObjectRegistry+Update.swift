@@ -102,6 +102,8 @@ extension ObjectRegistry {
       new != former && new != former.withEqualQuantities(of: new, kind: objectKey(of: old).kind)
       || objectKey(of: old).kind == .deployment
         && userAnnotations(of: object) != userAnnotations(of: before)
+      || objectKey(of: old).kind == .endpointSlice
+        && object["metadata"]?["labels"] != before["metadata"]?["labels"]
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
     object.edit("metadata") { $0["generation"] = .number(generation) }
     return object

@@ -31,8 +31,8 @@ enum ClusterRoles {
     ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
       + elections(ReconcilerTable.controllerManager()))
 
-  /// Binds and preempts pods, chooses their volumes and devices, and charges their budgets; all else it reads.
-  /// Further schedulers stand in elections that begin with `scheduler-`.
+  /// Binds and preempts pods, chooses their volumes and devices, and charges their budgets; all
+  /// else it reads. Further schedulers stand in elections that begin with `scheduler-`.
   private static let scheduler = role(
     "scheduler",
     [

@@ -97,7 +97,12 @@ public enum WriteWarnings {
         + hints.map {
           "metadata.annotations[\($0)]: not supported by Keelson; use spec.trafficDistribution"
         }
-    case "networkpolicies": return AddressWarnings.networkPolicy(object["spec"])
+    case "networkpolicies":
+      let types = object["spec"]?["policyTypes"]?.array ?? []
+      let isIgnored = object["spec"]?["egress"] == [] && !types.contains("Egress")
+      return AddressWarnings.networkPolicy(object["spec"])
+        + (isIgnored
+          ? ["spec.egress: an empty list denies nothing unless policyTypes has Egress"] : [])
     case "ingresses":
       let name = "kubernetes.io/ingress.class"
       guard annotations?[name] != nil, object["spec"]?["ingressClassName"]?.string == nil

@@ -55,8 +55,8 @@ public struct ServiceRanges: Equatable, Sendable {
     return ranges
   }
 
-  /// Returns the ranges of the additional ServiceCIDRs that are ready, and optionally of those whose
-  /// deletion waits for Services.
+  /// Returns the ranges of the additional ServiceCIDRs that are ready, and optionally of those
+  /// whose deletion waits for Services.
   public static func added(in view: ClusterView, includingDeleted: Bool) -> [IPRange] {
     view.objects(.serviceCIDR).flatMap { object -> [String] in
       let cidr = NetworkingV1.ServiceCIDR(object)

@@ -35,10 +35,13 @@ public struct PolicyMutation: Sendable {
     let result = try isJSONPatch ? patch(object, by: change) : merge(change, into: object, of: kind)
     let type = kind.isCustom ? nil : Schema.kubernetes.type(of: kind)
     // Otherwise a misspelled field, such as a security setting, would be dropped silently.
-    if let type, let pruned = result.object.map({ SchemaCheck.pruned($0, type: type) }),
-      pruned != result.object, SchemaCheck.pruned(object, type: type) == object
+    if let type, let mutated = result.object, SchemaCheck.pruned(mutated, type: type) != mutated,
+      SchemaCheck.pruned(object, type: type) == object
     {
-      throw ExpressionFailure(text: "the mutation sets a field that \(kind.name) does not have")
+      let problems = SchemaCheck.problems(in: mutated, type: type, requiresFields: false)
+      throw ExpressionFailure(
+        text: "the mutation sets a field that \(kind.name) does not have: "
+          + problems.map(\.path).joined(separator: ", "))
     }
     do {
       return try WebhookPatch.decode(result, replacing: object, of: kind)
