@@ -110,3 +110,29 @@ class Claims(lab.Case):
         manifest = pod("first")
         del manifest["spec"]["containers"][0]["resources"]
         self.assertNotIn("opened", self.start(manifest))
+
+    def test_why_names_the_pod_that_delays_the_deletion_of_a_claim(self):
+        self.cluster.call("POST", self.claims, {"metadata": {"name": "held"}, "spec": spec()})
+        self.start(pod("holder", resourceClaimName="held"))
+        self.cluster.call("DELETE", f"{self.claims}/held")
+        self.assertIn("pod/holder still uses it", self.cluster.keelson("why", "-n", self.namespace, "resourceclaim/held", check=False).stdout)
+
+
+class KilledDriver(lab.Case):
+    flags = ()
+
+    @lab.slow(40)
+    def test_its_slices_are_deleted_although_its_socket_remains(self):
+        driver = plugins.DRADriver(self.cluster, "n1", DEVICE)
+        driver.start()
+        lab.until(lambda: "registered a plugin" in self.cluster.log("n1"), "the registration")
+        self.cluster.call("POST", f"{API}/resourceslices", {"metadata": {"name": "n1"}, "spec": {
+            "driver": DRIVER, "nodeName": "n1", "pool": {"name": "n1", "generation": 1, "resourceSliceCount": 1}}})
+        # gRPC removes its socket file when it stops, so the test moves the directory aside meanwhile.
+        agent, registry = self.cluster.pid("n1"), f"{driver.root}/plugins_registry"
+        os.kill(agent, signal.SIGSTOP)
+        os.rename(registry, f"{registry}.aside")
+        driver.stop()
+        os.rename(f"{registry}.aside", registry)
+        os.kill(agent, signal.SIGCONT)
+        lab.until(lambda: self.cluster.ask("GET", f"{API}/resourceslices/n1")[0] == 404, "the deletion of the slice")

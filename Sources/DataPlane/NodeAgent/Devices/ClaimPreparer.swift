@@ -35,7 +35,9 @@ final class ClaimPreparer: Sendable {
         guard let device = claims.lazy.compactMap({ $0.conflict(with: other) }).first else {
           continue
         }
-        throw HostFailure("the device \(device) is still in use by another pod")
+        throw HostFailure(
+          "the device \(device) is still prepared for the ResourceClaim \(other.namespace)/\(other.name), whose pod has not been removed"
+        )
       }
       try Self.write(claims, for: pod)
     }
@@ -52,7 +54,8 @@ final class ClaimPreparer: Sendable {
     return devices
   }
 
-  /// Unprepares the claims of a pod whose containers have been removed, unless another pod has them.
+  /// Unprepares the claims of a pod whose containers have been removed, unless another pod has
+  /// them.
   func release(_ pod: PodDirectory) throws(HostFailure) {
     var remaining = try Self.claims(of: pod)
     while let claim = remaining.popLast() {

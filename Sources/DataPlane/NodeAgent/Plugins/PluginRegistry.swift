@@ -16,6 +16,9 @@ final class PluginRegistry {
   private let logger: Logger
   private var watch: DirectoryWatchSource?
   private var retry: LoopTimer?
+  private var probe: LoopTimer?
+  /// The DRA drivers that were registered at the last scan.
+  private var knownDrivers: Set<String> = []
   private var sockets: [Registration: State] = [:]
   /// The sockets that existed at the start and have not been tried yet.
   private var initial: Set<Registration> = []
@@ -43,6 +46,7 @@ final class PluginRegistry {
   /// The kubelet waits as long.
   private static let driverRestartTime = Duration.seconds(30)
 
+  private static let probeInterval = Duration.seconds(5)
   private static let backoff = RestartBackoff(base: .milliseconds(250), longest: .seconds(120))
 
   init(
@@ -61,7 +65,7 @@ final class PluginRegistry {
 
   func close() {
     watch.take()?.close()
-    if let timer = retry.take() { client.loop.cancel(timer) }
+    for case let timer? in [retry.take(), probe.take()] { client.loop.cancel(timer) }
   }
 
   /// The CSI drivers by name; nil until each initial socket has been tried. While a driver is being
@@ -100,13 +104,8 @@ final class PluginRegistry {
     guard watch != nil else { return }
     let found = Set(find(in: kubelet.onHost(KubeletPath.registry), depth: 0))
     let hasRemoved = !found.isSuperset(of: sockets.keys)
-    let before = Set(draDrivers.keys)
     sockets = sockets.filter { found.contains($0.key) }
-    for name in before.subtracting(draDrivers.keys) {
-      _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
-        if let self, watch != nil, draDrivers[name] == nil { onDriverGone(name) }
-      }
-    }
+    followDrivers()
     var next: Instant?
     for socket in found {
       switch sockets[socket] {
@@ -125,6 +124,37 @@ final class PluginRegistry {
       }
     }
     if hasRemoved { onChange() }
+  }
+
+  /// Reports the DRA drivers that stay away, and schedules the next probe of the others.
+  private func followDrivers() {
+    for name in knownDrivers.subtracting(draDrivers.keys) {
+      _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
+        if let self, watch != nil, draDrivers[name] == nil { onDriverGone(name) }
+      }
+    }
+    knownDrivers = Set(draDrivers.keys)
+    guard probe == nil, !knownDrivers.isEmpty else { return }
+    probe = client.loop.schedule(after: Self.probeInterval) { [weak self] in self?.probeDrivers() }
+  }
+
+  /// Unregisters the DRA drivers that do not respond. A driver that was killed leaves its socket.
+  private func probeDrivers() {
+    let client = client
+    let candidates = sockets.keys.filter {
+      if case .registered(.dra) = sockets[$0] { true } else { false }
+    }
+    client.loop.offload(
+      to: workers,
+      { candidates.filter { (try? client.send(PluginInfo.call, to: $0.path)) == nil } },
+      completion: { [weak self] silent in
+        guard let self else { return }
+        for socket in silent where sockets[socket] != nil {
+          sockets[socket] = .failed(failures: 0, retryAt: Machine.now())
+        }
+        probe = nil
+        scan()
+      })
   }
 
   /// Returns the sockets in a directory and its subdirectories, and watches those directories.

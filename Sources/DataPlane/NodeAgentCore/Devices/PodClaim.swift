@@ -71,7 +71,8 @@ public struct ClaimUse: Hashable, Sendable {
   /// The names of the container's requests. An empty name stands for all of them.
   let requests: Set<String>
 
-  /// Returns the uses of all of the pod's claims, because each is prepared before any container starts.
+  /// Returns the uses of all of the pod's claims, because each is prepared before any container
+  /// starts.
   static func all(of container: CoreV1.Container, in desired: JSONValue) throws(HostFailure)
     -> [ClaimUse]
   {

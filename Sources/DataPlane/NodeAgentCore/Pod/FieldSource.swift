@@ -72,7 +72,8 @@ struct FieldSource {
       let value = try file.value(of: selector.key, in: files[file] ?? Bytes())
       guard value == nil, selector.optional != true else { return value }
       throw .absent(
-        "couldn't find key \(selector.key) in \(file.path) in the volume \(file.volume)")
+        "the file \"\(file.path)\" in the volume \"\(file.volume)\" "
+          + (files[file] == nil ? "does not exist" : "has no key \"\(selector.key)\""))
     }
     if reading.isHollow || reading.isAdopted { return nil }
     let field = reference(in: source)
