@@ -3283,12 +3283,13 @@ A template gives each pod its own ResourceClaim. To share devices between pods, 
 `resourceClaimName`. `kubectl get resourceclaims` shows each claim's state, and `kubectl describe pod` shows why no
 devices were found.
 
-The scheduler supports `firstAvailable`, `allocationMode: All`, constraints, shared counters and device taints.
+The scheduler supports `firstAvailable`, `allocationMode: All`, constraints, shared counters and the taints in
+ResourceSlices. DeviceTaintRules are not served.
 `adminAccess` requires the label `resource.kubernetes.io/admin-access=true` on the namespace.
 
 The driver prepares a claim before the pod's first container starts, and unprepares it after the claim's last pod on the
 node has ended. The node records this on disk. After a forced deletion, the next pod waits until the device is
-unprepared. If a driver stays unregistered for 30 seconds, the node deletes that driver's ResourceSlices.
+unprepared. If a driver stops for more than 30 seconds, the node deletes that driver's ResourceSlices.
 
 ## Container Device Interface
 
@@ -6256,8 +6257,9 @@ metadata: {name: team}
 spec: {policyName: team}
 ```
 
-An `ApplyConfiguration` is merged as in server-side apply. To remove or replace a field, use `patchType: JSONPatch`, with
-a `jsonPatch.expression` such as `[JSONPatch{op: 'remove', path: '/spec/paused'}]`.
+An `ApplyConfiguration` is merged as in server-side apply, and cannot change an atomic list such as `args` or
+`tolerations`. For those, and to remove a field, use `patchType: JSONPatch`, with a `jsonPatch.expression`
+such as `[JSONPatch{op: 'remove', path: '/spec/paused'}]`.
 
 ## Admission webhooks
 
@@ -7934,6 +7936,9 @@ workloads.
 | The `baseline` or `restricted` level without a pinned version | New pods cannot set `host` in a probe or lifecycle hook. | `keelson help pod-security` |
 | Resource requests for all of a node's memory | Part of the memory is reserved for the host, so such pods might not fit. | `keelson help nodes` |
 | A store member that requires client certificates but listens on `http://` | The member does not start. | `keelson help store` |
+
+A new NetworkPolicy with `egress: []` and no `policyTypes` does not restrict egress, as in Kubernetes, and causes a
+warning. Version 0.1.0 denied all egress. Stored policies are unchanged; add `policyTypes` to such manifests.
 
 If you run Compose projects, also read "Upgrade from an earlier release" in `keelson help compose`.
 

@@ -21,5 +21,6 @@ class ServiceRanges(lab.Case):
             self.wait_log(name, "hello\n")
         self.cluster.call("DELETE", f"{RANGES}/extra")
         self.kubectl("wait", "--for=condition=Ready=False", "servicecidr/extra")
+        self.assertIn("delete that Service first", self.cluster.keelson("why", "servicecidr/extra", check=False).stdout)
         self.delete("web", "services")
         lab.until(lambda: self.cluster.ask("GET", f"{RANGES}/extra")[0] == 404, "the removal of the range")

@@ -83,8 +83,8 @@ struct MetricSource {
     }
   }
 
-  /// Returns a query for the gauge NAME, or else for the rate of the counter NAME_total. It reads no
-  /// series of other namespaces.
+  /// Returns a query for the gauge NAME, or else for the rate of the counter NAME_total. It reads
+  /// no series of other namespaces.
   private static func query(
     _ metric: AutoscalingV2.MetricIdentifier, of subject: Subject, in namespace: String
   ) throws(Failure) -> String {

@@ -22,7 +22,7 @@ struct ResourceClaim {
     guard let name = entry.claim else {
       throw PlacementObstacle(
         message:
-          "waiting for a ResourceClaim to be created from the template \"\(entry.template ?? "")\"")
+          "no ResourceClaim has been created from the template \"\(entry.template ?? "")\" yet")
     }
     guard let object = PodSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
     else {
@@ -59,7 +59,8 @@ struct ResourceClaim {
     return .update(from: object, to: updated.json)
   }
 
-  /// Returns the write that reserves the claim for a pod, and allocates it if it has no devices yet.
+  /// Returns the write that reserves the claim for a pod, and allocates it if it has no devices
+  /// yet.
   func reservation(for pod: StoredObject, allocating result: ResourceV1.AllocationResult? = nil)
     -> Intent
   {

@@ -83,7 +83,8 @@ public struct ResourceClaimReconciler: Reconciler {
     return .nothing
   }
 
-  /// Creates the claim and records its name in one transaction, so that a crash leaves no duplicate.
+  /// Creates the claim and records its name in one transaction, so that a crash leaves no
+  /// duplicate.
   private static func creation(
     of name: String, from template: StoredObject, for entry: PodResourceClaim, of pod: StoredObject
   ) -> Step {

@@ -11,7 +11,7 @@ public struct ServiceCIDRReconciler: Reconciler {
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.serviceCIDR), .objects(.node), .allocations]
 
-  private static let finalizer = "networking.k8s.io/service-cidr-finalizer"
+  static let finalizer = "networking.k8s.io/service-cidr-finalizer"
 
   public init() {}
 

@@ -9,7 +9,7 @@ public struct AttributesClassProtection: Reconciler {
     .persistentVolume, .persistentVolumeClaim, .volumeAttributesClass,
   ])
 
-  private static let finalizer = "kubernetes.io/vac-protection"
+  static let finalizer = "kubernetes.io/vac-protection"
 
   public init() {}
 

@@ -14,6 +14,8 @@ extension Inquiry {
     StorageProtection.volumeFinalizer: "storage-protection",
     LocalProvisioner.finalizer: "local-provisioner", ObjectTies.jobFinalizer: "job",
     DefinitionLife.finalizer: "customresourcedefinition", CloudBalancer.finalizer: "load-balancer",
+    ServiceCIDRReconciler.finalizer: "service-cidr", ResourceClaim.finalizer: "resource-claim",
+    AttributesClassProtection.finalizer: "volumeattributesclass-protection",
   ]
 
   /// `passed` are the objects that have led here. Owners may form a ring.
@@ -34,8 +36,12 @@ extension Inquiry {
     }
     if let node = object.pod?.node, !node.isEmpty, object.meta.deletionGraceSeconds != 0 {
       let grace = object.meta.deletionGraceSeconds ?? 0
+      let remedy =
+        object.pod?.resourceClaims.isEmpty == false
+        ? "check that the DRA drivers of its claims are running on that node" : nil
       return trouble(ofNode: node) ?? absence(of: "node-lifecycle")
-        ?? Explanation("node/\(node) is stopping it, with a grace period of \(grace)s")
+        ?? Explanation(
+          "node/\(node) is stopping it, with a grace period of \(grace)s", remedy: remedy)
     }
     if let use = finalizers.lazy.compactMap({ use(of: object, by: $0, passed: passed) }).first {
       return use
@@ -87,6 +93,17 @@ extension Inquiry {
       others = Array(view.members(of: .claims(naming: object.meta.name)))
     case DefinitionLife.finalizer:
       others = object.definedKind(in: view.types).map { Array(view.objects($0)) } ?? []
+    case ResourceClaim.finalizer:
+      others = ResourceClaim(object).consumers.compactMap {
+        PodSources.key(.pod, $0.name, in: object.meta.namespace).flatMap { view[$0] }
+      }
+    case ServiceCIDRReconciler.finalizer:
+      return NetworkingV1.ServiceCIDR(object).status.conditions.first { $0.reason == "Terminating" }
+        .map { Explanation($0.message, remedy: "delete that Service first") }
+    case AttributesClassProtection.finalizer:
+      others = [Kind.persistentVolumeClaim, .persistentVolume].flatMap { view.objects($0) }.filter {
+        $0.json["spec"]?["volumeAttributesClassName"]?.string == object.meta.name
+      }
     case CloudBalancer.finalizer: return BalancedService(object).flatMap(statedTrouble)
     default: return nil
     }

@@ -48,7 +48,7 @@ class GoTypes:
         self.enums: dict[str, list[str]] = {}
         # Enums of other packages refer to the constants of the core package.
         core = (self.root / "api/core/v1/types.go").read_text()
-        self.constants: dict[str, str] = dict(re.findall(r'^\t(\w+) +\w+ += "(.*?)"', core, re.M))
+        self.constants: dict[str, str] = dict(re.findall(r'^\t(\w+) +\w+ += "(.*?)"', core, re.MULTILINE))
 
     def load(self, name: str) -> None:
         package = name.rpartition(".")[0]
@@ -63,19 +63,19 @@ class GoTypes:
 
     def read(self, package: str, text: str, whole_package: str) -> None:
         imports = {alias or path.split("/")[-1]: package_name(path)
-                   for alias, path in re.findall(r'^(?:\t|import )(?:(\w+) )?"(k8s\.io/\S+)"', text, re.M)}
+                   for alias, path in re.findall(r'^(?:\t|import )(?:(\w+) )?"(k8s\.io/\S+)"', text, re.MULTILINE)}
 
         def qualified(go_type: str) -> str:
             return re.sub(r"(?:(\w+)\.)?\b([A-Z]\w*)$", lambda m: f"{imports.get(m[1], package)}.{m[2]}", go_type)
 
-        for name, body in re.findall(r"^type (\w+) struct ?\{(?:\}|\n(.*?)^\})", text, re.M | re.S):
-            fields = re.findall(r"^\t(?:\w+ +)?([^\s/]\S*) +`(.*json:.*)`", body, re.M)
+        for name, body in re.findall(r"^type (\w+) struct ?\{(?:\}|\n(.*?)^\})", text, re.MULTILINE | re.DOTALL):
+            fields = re.findall(r"^\t(?:\w+ +)?([^\s/]\S*) +`(.*json:.*)`", body, re.MULTILINE)
             self.structs[f"{package}.{name}"] = [(qualified(go_type), tag) for go_type, tag in fields]
-        for comment, name, target in re.findall(r"((?:^//.*\n)*)^type (\w+) (?:= )?([^\s{]+)$", text, re.M):
+        for comment, name, target in re.findall(r"((?:^//.*\n)*)^type (\w+) (?:= )?([^\s{]+)$", text, re.MULTILINE):
             self.aliases[f"{package}.{name}"] = qualified(target)
-            if re.search(r"^// ?\+(k8s:)?enum$", comment, re.M):
+            if re.search(r"^// ?\+(k8s:)?enum$", comment, re.MULTILINE):
                 constant = rf'^\s*(?:const )?\w+ +(?:{name} += |= {name}\()(?:"(.*?)"|\w+\.(\w+))'
-                values = re.findall(constant, whole_package, re.M)
+                values = re.findall(constant, whole_package, re.MULTILINE)
                 self.enums[f"{package}.{name}"] = sorted({self.constants.get(other, value) for value, other in values})
 
     def resolve(self, go_type: str) -> tuple[str, list[str]]:
@@ -157,8 +157,8 @@ def type_lines(name: str, go: GoTypes, schema: dict[str, Any]) -> list[str]:
 def blocks(file: str) -> tuple[list[str], list[list[str]]]:
     """Returns the comment of a file, and each line that is not indented together with the indented ones after it."""
     text = (DIRECTORY / file).read_text()
-    found = re.findall(r"^\w.*\n(?: .*\n)*", text, re.M)
-    return re.findall(r"^#.*", text, re.M), [block.splitlines() for block in found]
+    found = re.findall(r"^\w.*\n(?: .*\n)*", text, re.MULTILINE)
+    return re.findall(r"^#.*", text, re.MULTILINE), [block.splitlines() for block in found]
 
 
 def replace(file: str, comment: list[str], old: list[list[str]], new: list[list[str]]) -> None:
