@@ -12,8 +12,9 @@ import os
 import sys
 import tempfile
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Any
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("containers", "workloads")]
 import apply_sequences
@@ -23,22 +24,22 @@ import real_kubernetes
 
 RECORDING = Path(__file__).resolve().parents[3] / "Fixtures/patches/server-side-apply.json.gz"
 # Takes the method, path, body and content type. Returns the status code and the response body.
-Client = Callable[[str, str, dict | None, str], tuple[int, str]]
+Client = Callable[[str, str, Any, str], tuple[int, str]]
 
 
 class Peer(real_kubernetes.Cluster):
     """etcd and kube-apiserver, without controllers or nodes."""
 
-    def __init__(self, programs: str, folder: str) -> None:
+    def __init__(self, programs: str, folder: str, flags: Sequence[str] = ()) -> None:
         self.programs, self.folder, self.processes = programs, folder, {}
         self.kubeconfig = f"{folder}/kubeconfig"
         self.write_credentials()
         self.api = real_kubernetes.API(folder)
-        self.start_api_server(self.start_etcd(1))
+        self.start_api_server(self.start_etcd(1), *flags)
 
     def ask(self, method: str, path: str, body: dict | None, content_type: str) -> tuple[int, str]:
         headers = self.api.headers | {"Content-Type": content_type}
-        response = self.api.send((method, path, body and json.dumps(body).encode(), headers))
+        response = self.api.send((method, path, None if body is None else json.dumps(body).encode(), headers))
         return response.status, response.read().decode()
 
 
@@ -49,9 +50,6 @@ def outcome(code: int, text: str) -> dict:
         causes = body.get("details", {}).get("causes", []) if code == 409 else []
         return {"code": code, "conflicts": sorted(f"{c['message']} {c['field']}" for c in causes)}
     body.pop("status", None)
-    # Keelson serves the types of 1.33, which always write this field as null. 1.34 omits it.
-    template = (body.get("spec") or {}).get("template", {}).get("metadata", {})
-    assert template.pop("creationTimestamp", None) is None
     metadata = body["metadata"]
     for name in ("uid", "resourceVersion", "creationTimestamp"):
         del metadata[name]

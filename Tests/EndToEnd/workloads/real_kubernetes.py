@@ -118,7 +118,7 @@ class Cluster:
                        name=name)
         return clients
 
-    def start_api_server(self, stores):
+    def start_api_server(self, stores, *flags):
         self.start("kube-apiserver", f"--etcd-servers={','.join(stores)}", f"--secure-port={PORT}",
                    "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
                    "--tls-cert-file=all.crt", "--tls-private-key-file=all.key",
@@ -128,7 +128,7 @@ class Cluster:
                    "--feature-gates=SizeBasedListCostEstimate=false",
                    "--service-account-issuer=https://kubernetes.default.svc",
                    "--service-account-key-file=all.key",
-                   "--service-account-signing-key-file=all.key")
+                   "--service-account-signing-key-file=all.key", *flags)
         self.until(lambda: lab.is_listening(f"127.0.0.1:{PORT}") and self.answers("/readyz"))
 
     def start(self, program, *flags, name=None):
