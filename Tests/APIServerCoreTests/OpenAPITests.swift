@@ -18,7 +18,7 @@ import Testing
 
   @Test func `the root names every group and version, each with its hash`() throws {
     let paths = try #require(try Self.document("/openapi/v3")["paths"]?.object)
-    #expect(paths.count == 21)
+    #expect(paths.count == 22)
     let apps = paths["apis/apps/v1"]?["serverRelativeURL"]?.string ?? ""
     #expect(apps.hasPrefix("/openapi/v3/apis/apps/v1?hash="))
     _ = try Self.document(apps)

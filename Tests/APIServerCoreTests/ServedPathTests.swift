@@ -76,14 +76,14 @@ import Testing
     #expect(one.json["kind"] == "ComponentStatus" && one.json["apiVersion"] == "v1")
     #expect(one.json["conditions"]?[0]?["status"] == "True")
     #expect(
-      one.json["metadata"] == ["name": "controller-manager", "creationTimestamp": nil])
+      one.json["metadata"] == ["name": "controller-manager"])
   }
 
   private static func component(
     _ name: String, _ status: JSONValue, _ message: JSONValue
   ) -> JSONValue {
     [
-      "metadata": ["name": .string(name), "creationTimestamp": nil],
+      "metadata": ["name": .string(name)],
       "conditions": [["type": "Healthy", "status": status, "message": message]],
     ]
   }

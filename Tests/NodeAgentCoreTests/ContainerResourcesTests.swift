@@ -56,9 +56,9 @@ import Testing
     }
   }
 
-  @Test func `claims are refused by name`() {
-    let asked: JSONValue = ["resources": ["claims": [["name": "a"]]]]
-    #expect(throws: PodError.notHonoured(fields: ["c.resources.claims"])) {
+  @Test func `an unknown field is refused by name`() {
+    let asked: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
+    #expect(throws: PodError.notHonoured(fields: ["c.resources.later"])) {
       try ContainerResources(PodReader(asked, path: "c"))
     }
   }

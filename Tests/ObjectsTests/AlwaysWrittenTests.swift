@@ -11,15 +11,13 @@ import Testing
     return .object(object)
   }
 
-  private static let metadata: JSONValue = ["creationTimestamp": nil]
-
   @Test func `of an empty deployment`() {
     #expect(
       completed([:], .deployment) == [
-        "metadata": Self.metadata, "status": [:],
+        "metadata": [:], "status": [:],
         "spec": [
           "selector": nil, "strategy": [:],
-          "template": ["metadata": Self.metadata, "spec": ["containers": nil]],
+          "template": ["metadata": [:], "spec": ["containers": nil]],
         ],
       ])
   }
@@ -52,6 +50,6 @@ import Testing
       "rules": [["verbs": ["get"], "resources": ["pods"]]],
     ]
     #expect(completed(role, .role) == role)
-    #expect(completed([:], .configMap) == ["metadata": Self.metadata])
+    #expect(completed([:], .configMap) == ["metadata": [:]])
   }
 }

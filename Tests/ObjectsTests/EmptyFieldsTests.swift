@@ -30,7 +30,7 @@ import Testing
     #"{"spec":{"volumes":[{"name":"v","emptyDir":{}}],"securityContext":{}}}"#,
     #"{"spec":{"containers":[{"name":"","resources":{}}],"priority":0,"enableServiceLinks":false}}"#,
     #"{"spec":{"affinity":{"podAntiAffinity":{}}},"status":{"startTime":"2024-01-02T03:04:05Z"}}"#,
-    #"{"metadata":{"creationTimestamp":null},"zz":{"unknown":[]}}"#,
+    #"{"zz":{"unknown":[]}}"#,
   ])
   func `what tells empty from absent stays`(text: String) throws {
     #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(text)))

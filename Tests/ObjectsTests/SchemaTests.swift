@@ -7,8 +7,8 @@ import Testing
   let schema = Schema.kubernetes
 
   @Test func `every type is read`() {
-    #expect(schema.types.count == 599)
-    #expect(schema.types.reduce(0) { $0 + $1.fields.count } == 2530)
+    #expect(schema.types.count == 664)
+    #expect(schema.types.reduce(0) { $0 + $1.fields.count } == 2776)
     #expect(schema.type("core.v1.Nothing") == nil)
     #expect(schema.types.allSatisfy { $0.form == .fields || $0.fields.isEmpty })
   }
@@ -107,7 +107,7 @@ import Testing
 
   @Test func `rows in full`() throws {
     let table = ResourceTable.kubernetes
-    #expect(table.resources.count == 61)
+    #expect(table.resources.count == 68)
     let pods = try #require(table.resource(apiVersion: "v1", kind: "Pod"))
     #expect(pods.isKept && pods.shortNames == ["po"] && pods.categories == ["all"])
     #expect(pods.storageVersionHash == "xPOwRZ+Yhw8=" && pods.verbs.contains("watch"))

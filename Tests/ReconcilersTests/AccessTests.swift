@@ -21,8 +21,8 @@ import Testing
 
   @Test func `are made once, marked as the defaults`() throws {
     let world = world()
-    #expect(world.truth.objects(.clusterRole).count == 67)
-    #expect(world.truth.objects(.clusterRoleBinding).count == 47)
+    #expect(world.truth.objects(.clusterRole).count == 68)
+    #expect(world.truth.objects(.clusterRoleBinding).count == 48)
     #expect(world.truth.objects(.role).count == 7 && world.truth.objects(.roleBinding).count == 7)
     #expect(world.rejections.isEmpty)
     let admin = try role(world, "cluster-admin")

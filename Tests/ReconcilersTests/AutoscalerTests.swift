@@ -170,7 +170,7 @@ struct AutoscaledWorld {
     #expect(cluster.run([200] + periods(25, 0)) == periods(26, 4))
     let active = cluster.conditions["ScalingActive"]
     #expect(active?["status"] == "False")
-    #expect(active?["message"]?.string?.contains("type External are not supported") == true)
+    #expect(active?["message"]?.string?.contains("there is no source of metrics") == true)
     #expect(
       cluster.events == [
         "FailedComputeMetricsReplicas", "FailedGetExternalMetric", "SuccessfulRescale",

@@ -324,7 +324,7 @@ import Testing
     #expect(
       .object(status) == [
         "extra": "kept", "replicas": 3, "fullyLabeledReplicas": 1, "readyReplicas": 2,
-        "availableReplicas": 1, "observedGeneration": 3,
+        "availableReplicas": 1, "observedGeneration": 3, "terminatingReplicas": 0,
       ])
     #expect(plan.lookAgain == .seconds(3))
     let second = set(3, [(["spec", "minReadySeconds"], 5), (["status"], .object(status))])
@@ -335,7 +335,7 @@ import Testing
 
   @Test func `zero counts are left out, replicas is not`() throws {
     let status = try #require(written(plan([set(0)])))
-    #expect(.object(status) == ["replicas": 0, "observedGeneration": 3])
+    #expect(.object(status) == ["replicas": 0, "terminatingReplicas": 0, "observedGeneration": 3])
   }
 
   // MARK: - Histories

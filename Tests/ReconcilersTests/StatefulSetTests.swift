@@ -150,7 +150,7 @@ import Testing
 
   @Test func `a refused pod is told once, and the status is still written`() {
     var set = SetWorld(controller, seed: 1)
-    let invalid: JSONValue = [["name": "Not a name", "image": "i"]]
+    let invalid: JSONValue = [["name": "c", "image": "allowed only in a template "]]
     set.world.edit(set.key, ["spec", "template", "spec", "containers"], invalid)
     set.world.run(steps: 200)
     let warnings = set.world.truth.objects(.event).filter { $0.json["reason"] == "FailedCreate" }

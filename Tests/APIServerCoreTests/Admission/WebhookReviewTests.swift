@@ -196,7 +196,8 @@ import Testing
         : ["allowed": true]
     }
     let spec: JSONValue = [
-      "maxReplicas": 2, "scaleTargetRef": ["kind": "Deployment", "name": "d"],
+      "maxReplicas": 2,
+      "scaleTargetRef": ["apiVersion": "apps/v1", "kind": "Deployment", "name": "d"],
     ]
     let made = story.send(
       "POST", "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",

@@ -232,14 +232,14 @@ import Testing
 
   @Test func `behind a Service are called at a ready endpoint, under the Service's name`() {
     let base = "/api/v1/namespaces/default"
-    let service: JSONValue = ["namespace": "default", "name": "hook", "path": "/a b", "port": 8443]
+    let service: JSONValue = ["namespace": "default", "name": "hook", "path": "/a/b", "port": 8443]
     story.make(
       base + "/services",
       ["metadata": ["name": "hook"], "spec": ["ports": [["name": "tls", "port": 8443]]]])
     story.validating(Story.webhook(["clientConfig": ["service": service]]))
     let refusal = story.createMap().json["message"]?.string ?? ""
     #expect(
-      refusal.hasSuffix(#":8443/a%20b?timeout=2s": no endpoints available for service "hook""#))
+      refusal.hasSuffix(#":8443/a/b?timeout=2s": no endpoints available for service "hook""#))
     story.make(
       "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices",
       [

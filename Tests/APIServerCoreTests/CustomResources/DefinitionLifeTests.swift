@@ -169,11 +169,13 @@ import Testing
     for path in ["/apis/e.example", "/apis/e.example/v1"] {
       #expect(cluster.get(path).body.text == (try recorded(after: "GET \(path)")))
     }
+    // The recording is from Kubernetes 1.33, the last version that wrote a null creationTimestamp.
     let all = cluster.get(
       "/apis", accept: "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList")
     #expect(
       all.json["items"]?.array?.last?.text()
-        == (try recorded(after: "item of the aggregated /apis")))
+        == (try recorded(after: "item of the aggregated /apis")).replacing(
+          #","creationTimestamp":null"#, with: ""))
     #expect(cluster.get("/apis").json["groups"]?.array?.last?["name"] == "e.example")
   }
 }

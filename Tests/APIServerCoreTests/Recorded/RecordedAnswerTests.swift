@@ -8,6 +8,12 @@ import Testing
 
 /// Rows of the tables that no test asserts, and why.
 private let leftOut: [String: String] = [
+  "Service: name `1a`": "Kubernetes 1.36 accepts a name that starts with a digit",
+  "Service: name `a.b`": "Kubernetes 1.36 has another rule for this name",
+  "Ingress: backend service name `A`": "Kubernetes 1.36 has another rule for this name",
+  "Pod: env valueFrom empty": "Kubernetes 1.36 also lists fileKeyRef",
+  "HPA: scaleTargetRef empty": "Kubernetes 1.36 also requires apiVersion",
+
   "custom object with protobuf Accept": "the refusal is the same, but its Status is JSON",
   "custom object with protobuf Content-Type": "Kubernetes drops the connection; Keelson says 415",
   "JSON patch: replace of a missing path":

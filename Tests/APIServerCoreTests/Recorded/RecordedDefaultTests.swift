@@ -61,7 +61,7 @@ import Testing
       Self.known(row.kind)
       + (row.input.json["unlisted"]?.array ?? []).map { RecordedPath($0.string ?? "") }
     let extra = object.leaves().map(\.path).filter { path in
-      sent.at(path) == nil && path.parts != ["metadata"]
+      sent.at(path) == nil && path.parts.last != "metadata"
         && !known.contains { path.isLike($0) || path.inTemplate?.isLike($0) == true }
     }
     #expect(extra.map { $0.description } == [], "nobody recorded these")
@@ -85,6 +85,9 @@ import Testing
       // Of a list, another element may stand in its place.
       #expect(found == nil || found != sent.at(change.path), "\(change.path)")
     case .rewritten(_, let value): #expect(found == value, "\(change.path)")
+    case .added(let path, .null) where path.parts.last == "creationTimestamp":
+      // Kubernetes omits this field since 1.34.
+      #expect(found == nil, "\(path)")
     case .added(_, .string("<now>")):
       #expect(found?.string.flatMap(WallTime.init(rfc3339:)) != nil, "\(change.path)")
     case .added(_, .string("<uid>")):

@@ -76,7 +76,7 @@ import Testing
     let meta = "io.k8s.apimachinery.pkg.apis.meta.v1."
     let shared = [
       "DeleteOptions", "FieldsV1", "ListMeta", "ManagedFieldsEntry", "ObjectMeta", "OwnerReference",
-      "Patch", "Preconditions", "Status", "StatusCause", "StatusDetails", "Time",
+      "Patch", "Preconditions", "ShardInfo", "Status", "StatusCause", "StatusDetails", "Time",
     ]
     #expect(
       names(schemas).filter { !$0.contains("Scale") }
