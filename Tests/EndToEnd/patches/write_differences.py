@@ -48,10 +48,14 @@ REASONS = {
         "Keelson accepts a value that has no effect: more queues than it needs, an empty term, or an empty reference.",
     rf'\n- 422 ControllerRevision.*data: .*immutable|^(ResourceClaim|DeviceClass).*"opaque".*(\n- 422 .*spec: Invalid value: ."Dev|{SAME}$)':
         "Kubernetes compares embedded JSON as bytes, including its spaces, and Keelson compares the values.",
-    r"^CertificateSigningRequest\n.*/spec[^\n]*\n- 200 \n\+ (422 .*immutable|409)":
+    rf"^CertificateSigningRequest\n.*(\n- 200 \n\+ (422 .*spec: .*immutable|409)|/spec.*{SAME}$)":
         "Keelson rejects a change to the spec, which Kubernetes silently discards.",
+    r'\n- 422 .*(runtimeClassName: Invalid value: ""|resourceNames\[.\]: Duplicate value)':
+        "Keelson treats an empty runtime class as none, and ignores a repeated name.",
+    r"\n- 422 Pod .*spec.overhead.*\n\+ 403": "Both reject the request, but Keelson checks the RuntimeClass first.",
+    r'^DaemonSet\n.*"type": "OnDelete".*\n-\s*"maxUnavailable": 0': "Keelson sets no default in a rollingUpdate that OnDelete ignores.",
     r"\n- 422 CSINode.*field is immutable": "Keelson updates the entry of a driver in place when the driver registers again.",
-    r'"Not valid!".*\n-\s*"imagePullPolicy": "IfNotPresent"': "An invalid image name gets another default pull policy.",
+    r'"Not valid!".*\n-\s*"(imageP|p)ullPolicy": "IfNotPresent"': "An invalid image name gets another default pull policy.",
     r"^PodDisruptionBudget\n.*\nstrategic [^\n]*/spec/selector[^\n]*\n@@":
         "A strategic merge patch replaces the selector, as the OpenAPI schema says. Kubernetes merges it.",
 }
@@ -81,8 +85,8 @@ def normalized(kind: str, body: Any) -> Any:
     body = copy.deepcopy(body)
     if name := UNOWNED.get(kind.split("/")[-1]):
         body["metadata"]["managedFields"] = without(body["metadata"]["managedFields"], name)
-    if kind.endswith("/CSIDriver"):
-        # Kubernetes counts from the first update, but no controller reports a generation that it has observed.
+    if kind.endswith(("/CSIDriver", "/PriorityClass")):
+        # Kubernetes counts only some writes of these kinds, which have no observedGeneration to compare with.
         body["metadata"].pop("generation", None)
     if kind.endswith(("/CustomResourceDefinition", "/APIService", "/FlowSchema", "/ServiceCIDR")):
         # kube-apiserver's own controllers write these statuses.

@@ -226,7 +226,13 @@ extension Validator {
   }
 
   mutating func volumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let changed = Self.volumeSources.filter { object["spec"]?[$0] != old["spec"]?[$0] }
+    var spec = object["spec"]?.object ?? JSONObject()
+    // An existing volume needs this secret before it can be expanded.
+    let secret = "controllerExpandSecretRef"
+    if spec["csi"]?[secret] != nil, old["spec"]?["csi"]?[secret] == nil {
+      spec.edit("csi") { $0[secret] = nil }
+    }
+    let changed = Self.volumeSources.filter { spec[$0] != old["spec"]?[$0] }
     if !changed.isEmpty {
       forbidden(
         "spec.persistentvolumesource",

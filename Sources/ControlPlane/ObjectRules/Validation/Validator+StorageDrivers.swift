@@ -13,6 +13,7 @@ extension Validator {
         "provisioner", provisioner,
         NameSyntax.qualifiedNameComplaints(provisioner.lowercased()))
     }
+    parameterNames(of: object)
     oneOf(["Delete", "Retain"], "reclaimPolicy", of: object)
     oneOf(["Immediate", "WaitForFirstConsumer"], "volumeBindingMode", of: object)
     each("allowedTopologies", of: object) { validator, term, _ in
@@ -21,6 +22,10 @@ extension Validator {
         validator.requiredLists(["values"], of: expression)
       }
     }
+  }
+
+  private mutating func parameterNames(of object: JSONObject) {
+    if object["parameters"]?[""] != nil { invalid("parameters", "", "may not have an empty key") }
   }
 
   mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
@@ -43,10 +48,7 @@ extension Validator {
     if object["parameters"]?.object?.isEmpty != false {
       required("parameters", "must have at least one entry")
     }
-    for member in object["parameters"]?.object?.members ?? []
-    where member.name.isEmpty || member.value == "" {
-      invalid("parameters", member.name, "may not have an empty key or value")
-    }
+    parameterNames(of: object)
   }
 
   mutating func volumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
