@@ -71,6 +71,13 @@ def make_objects(cluster):
         cluster.write(row["send"]["path"], body)
     cluster.write(f"/apis/storage.k8s.io/v1/namespaces/{SPACE}/csistoragecapacities", {
         "metadata": {"name": "x"}, "storageClassName": "x"})
+    with open(f"{FIXTURES}/registry/columns-inputs.json") as file:
+        rows = json.load(file)["rows"]
+    for row in rows:
+        version, plural = row["table"].split()
+        if re.search("^resource.k8s|mutatingadmission|volumeattributes", row["table"]):
+            scope = f"/namespaces/{SPACE}" if plural.startswith("resourceclaim") else ""
+            cluster.write(f"/apis/{version}{scope}/{plural}", {"metadata": {"name": "x"}, **row["object"]})
     cluster.write(f"/api/v1/namespaces/{LOG['namespace']}/pods", {
         "metadata": {"name": LOG["name"]}, "spec": {"containers": [{
             "name": "main", "image": "none", "command": ["sh", "-c"],
