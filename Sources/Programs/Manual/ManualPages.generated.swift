@@ -12330,15 +12330,18 @@ those programs:
 |---|---|
 | Store | etcd (gRPC and JSON) and etcdctl; data directories from earlier Keelson releases |
 | Store clients | kube-apiserver, Patroni with PostgreSQL, etcd3gw, tooz and the etcd Go client |
-| API | Recorded responses of Kubernetes 1.33 and 1.34, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
+| API | Recorded responses of Kubernetes 1.33 to 1.36, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
 | Nodes | runc, crun, AppArmor, docker-registry and CNI plugins; systemd on a Debian system created with debootstrap |
 | Networking | nft, ipvsadm on the Debian kernel in QEMU, haproxy, BIRD, wg, dig, glibc and musl |
 | Add-ons | Chromium, Prometheus, git, buildah, skopeo, docker-compose, and the Marathon and Mesos clients from PyPI |
 
-The Kubernetes 1.33 conformance suite is not part of CI. In a manual run on `keelson up --nodes 2`, 417 of 419 tests
-passed. The test images were rebuilt from Debian packages, so this result is not a certification. One failing test
-expected ControllerRevisions to be serialized as in Kubernetes 1.33, but Keelson serializes them as in 1.34. The other
-failed because Keelson's field descriptions in `kubectl explain` are worded differently.
+The Kubernetes 1.36.2 conformance suite is not part of CI. In manual runs on `keelson up --nodes 2`, 445 of its 446 tests
+passed. The remaining test expects Kubernetes' own field descriptions in `kubectl explain`. The test images were rebuilt
+from source and from Debian packages, so this result is not a certification.
+
+`Tests/EndToEnd/patches/differential.py` sends seeded sequences of creates, updates, patches, applies and deletes for
+every built-in kind to Keelson and to kube-apiserver 1.34.3, the newest on conda-forge. It compares the status, the object
+and its managed fields after each request. `write_differences.py` gives the reason for each known difference.
 
 ## Release a version
 
