@@ -138,7 +138,8 @@ class InPlace(unittest.TestCase):
         kinds = ["Deployment", *([] if FIRST_RELEASE else ["StatefulSet", "DaemonSet"])]
         manifests = json.dumps({"apiVersion": "v1", "kind": "List", "items": [
             {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": kind.lower()}, "spec": {
-                "selector": {"matchLabels": {"a": kind}}, "template": {"metadata": {"labels": {"a": kind}}, "spec": spec}}}
+                "selector": {"matchLabels": {"a": kind}}, "template": {"metadata": {"labels": {"a": kind}}, "spec": spec},
+                **({"volumeClaimTemplates": [{"metadata": {"name": "c"}, **claim}]} if kind == "StatefulSet" else {})}}
             for kind in kinds]})
 
         def children():

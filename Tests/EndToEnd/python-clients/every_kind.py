@@ -109,6 +109,11 @@ def kinds(cluster):
 # MARK: - Libraries: what each does by itself
 
 
+def item_type(method):
+    """Generated clients derive the item's type from the list's name, which fails for this one kind."""
+    return "ResourceV1ResourceClaim" if method.__name__ == "list_resource_claim_for_all_namespaces" else None
+
+
 class Generated:
     """`kubernetes`: methods and types made from OpenAPI."""
 
@@ -129,7 +134,7 @@ class Generated:
         return [item.metadata.name for item in method().items]
 
     def events(self, method):
-        for event in self.watch.Watch().stream(method):
+        for event in self.watch.Watch(item_type(method)).stream(method):
             yield event["type"], event["object"].metadata.name
 
     def log(self):
@@ -204,7 +209,7 @@ class Asynchronous(Generated):
             self.core.read_namespaced_pod_log, name=LOG["name"], namespace=LOG["namespace"]))))
 
     async def opened(self, method, **arguments):
-        return self.watch.Watch().stream(method, **arguments)
+        return self.watch.Watch(item_type(method)).stream(method, **arguments)
 
 
 class Lightkube:
