@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Compares creates, updates, patches, applies and deletes of all built-in kinds with kube-apiserver.
 
 It needs root. Without --peer, the expected responses come from the recording. After every request the
