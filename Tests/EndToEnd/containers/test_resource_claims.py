@@ -1,5 +1,6 @@
 """Dynamic Resource Allocation, from a claim to the device in a container."""
 
+import json
 import os
 import signal
 
@@ -116,6 +117,17 @@ class Claims(lab.Case):
         self.start(pod("holder", resourceClaimName="held"))
         self.cluster.call("DELETE", f"{self.claims}/held")
         self.assertIn("pod/holder still uses it", self.cluster.keelson("why", "-n", self.namespace, "resourceclaim/held", check=False).stdout)
+
+    def test_each_unsupported_feature_causes_a_warning(self):
+        device = {"name": "a", "allowMultipleAllocations": True, "bindingConditions": ["a"], "bindingFailureConditions": ["b"],
+                  "taints": [{"key": "a", "effect": "NoExecute"}]}
+        specs = {"DeviceClass": {"extendedResourceName": "keelson.test/card"}, "ResourceSlice": {
+            "driver": DRIVER, "nodeName": "n1", "devices": [device], "pool": {"name": "a", "generation": 1, "resourceSliceCount": 1}}}
+        manifests = "".join(json.dumps({"apiVersion": "resource.k8s.io/v1", "kind": kind, "metadata": {"name": "a"}, "spec": body})
+                            for kind, body in specs.items())
+        warnings = self.kubectl("create", "--dry-run=server", "-f-", input=manifests).stderr
+        for field in "extendedResourceName", "allowMultipleAllocations", "bindingConditions", "NoExecute":
+            self.assertRegex(warnings, f"Warning: .*{field}")
 
 
 class KilledDriver(lab.Case):
