@@ -243,6 +243,7 @@ extension ControlComponent {
     let plain = transaction.request(eventLease: eventLease)
     request.compare += plain.compare
     request.success = plain.success
+    request.client = hosted[index].client
     return request
   }
 

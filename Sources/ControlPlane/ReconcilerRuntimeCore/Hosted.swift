@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import Informers
 import Objects
 import ReconcilerKit
@@ -10,6 +11,8 @@ struct Hosted: Sendable {
   let reconciler: any Reconciler
   /// Lowers its steps, in its own name.
   var registry: ObjectRegistry
+  /// The name under which the cluster history shows its writes.
+  let client: Bytes
   /// Those that must be fresh for it: what it reads, what admission reads, the candidates.
   var informers: [Int]
   var queue: WorkQueue<WorkKey>
@@ -36,6 +39,7 @@ struct Hosted: Sendable {
   ) {
     self.reconciler = reconciler
     self.registry = registry
+    client = WriteOrigin.client(ofController: reconciler.name)
     self.informers = informers
     self.informerCount = informerCount
     queue = WorkQueue(informers: informerCount)

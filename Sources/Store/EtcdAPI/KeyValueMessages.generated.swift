@@ -655,21 +655,29 @@ public struct TxnRequest: ProtobufMessage {
   public var compare: [Compare]
   public var success: [RequestOp]
   public var failure: [RequestOp]
+  public var client: Bytes
+  public var apiUser: Bytes
 
   public init() {
     compare = []
     success = []
     failure = []
+    client = Bytes()
+    apiUser = Bytes()
   }
 
   public init(
     compare: [Compare] = [],
     success: [RequestOp] = [],
-    failure: [RequestOp] = []
+    failure: [RequestOp] = [],
+    client: Bytes = Bytes(),
+    apiUser: Bytes = Bytes()
   ) {
     self.compare = compare
     self.success = success
     self.failure = failure
+    self.client = client
+    self.apiUser = apiUser
   }
 
   public mutating func merge(
@@ -680,6 +688,8 @@ public struct TxnRequest: ProtobufMessage {
       case 1: compare.append(try reader.readMessage(field))
       case 2: success.append(try reader.readMessage(field))
       case 3: failure.append(try reader.readMessage(field))
+      case 1000: client = try reader.readBytes(field)
+      case 1001: apiUser = try reader.readBytes(field)
       default: try reader.skip(field)
       }
     }
@@ -690,6 +700,8 @@ public struct TxnRequest: ProtobufMessage {
     for value in compare { length += 1 + prefixedLength(value.encodedLength) }
     for value in success { length += 1 + prefixedLength(value.encodedLength) }
     for value in failure { length += 1 + prefixedLength(value.encodedLength) }
+    if !client.isEmpty { length += 2 + prefixedLength(client.count) }
+    if !apiUser.isEmpty { length += 2 + prefixedLength(apiUser.count) }
     return length
   }
 
@@ -697,6 +709,8 @@ public struct TxnRequest: ProtobufMessage {
     for value in compare { buffer.write(message: value, field: 1) }
     for value in success { buffer.write(message: value, field: 2) }
     for value in failure { buffer.write(message: value, field: 3) }
+    if !client.isEmpty { buffer.write(bytes: client, field: 1000) }
+    if !apiUser.isEmpty { buffer.write(bytes: apiUser, field: 1001) }
   }
 }
 
@@ -1048,21 +1062,29 @@ public struct Event: ProtobufMessage {
   public var type: Event.EventType
   public var kv: KeyValue?
   public var prevKv: KeyValue?
+  public var wallMilliseconds: Int64
+  public var origin: Bytes
 
   public init() {
     type = .put
     kv = nil
     prevKv = nil
+    wallMilliseconds = 0
+    origin = Bytes()
   }
 
   public init(
     type: Event.EventType = .put,
     kv: KeyValue? = nil,
-    prevKv: KeyValue? = nil
+    prevKv: KeyValue? = nil,
+    wallMilliseconds: Int64 = 0,
+    origin: Bytes = Bytes()
   ) {
     self.type = type
     self.kv = kv
     self.prevKv = prevKv
+    self.wallMilliseconds = wallMilliseconds
+    self.origin = origin
   }
 
   public mutating func merge(
@@ -1073,6 +1095,8 @@ public struct Event: ProtobufMessage {
       case 1: type = Event.EventType(rawValue: try reader.readInt32(field))
       case 2: try reader.readMessage(field, into: &kv)
       case 3: try reader.readMessage(field, into: &prevKv)
+      case 1000: wallMilliseconds = try reader.readInt64(field)
+      case 1001: origin = try reader.readBytes(field)
       default: try reader.skip(field)
       }
     }
@@ -1083,6 +1107,8 @@ public struct Event: ProtobufMessage {
     if type != .put { length += 1 + varintLength(protobufVarint(type.rawValue)) }
     if let kv { length += 1 + prefixedLength(kv.encodedLength) }
     if let prevKv { length += 1 + prefixedLength(prevKv.encodedLength) }
+    if wallMilliseconds != 0 { length += 2 + varintLength(UInt64(bitPattern: wallMilliseconds)) }
+    if !origin.isEmpty { length += 2 + prefixedLength(origin.count) }
     return length
   }
 
@@ -1090,6 +1116,10 @@ public struct Event: ProtobufMessage {
     if type != .put { buffer.write(varint: protobufVarint(type.rawValue), field: 1) }
     if let kv { buffer.write(message: kv, field: 2) }
     if let prevKv { buffer.write(message: prevKv, field: 3) }
+    if wallMilliseconds != 0 {
+      buffer.write(varint: UInt64(bitPattern: wallMilliseconds), field: 1000)
+    }
+    if !origin.isEmpty { buffer.write(bytes: origin, field: 1001) }
   }
 }
 

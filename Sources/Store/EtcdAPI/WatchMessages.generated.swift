@@ -65,6 +65,7 @@ public struct WatchCreateRequest: ProtobufMessage {
   public var prevKv: Bool
   public var watchID: Int64
   public var fragment: Bool
+  public var withOrigin: Bool
 
   public init() {
     key = Bytes()
@@ -75,6 +76,7 @@ public struct WatchCreateRequest: ProtobufMessage {
     prevKv = false
     watchID = 0
     fragment = false
+    withOrigin = false
   }
 
   public init(
@@ -85,7 +87,8 @@ public struct WatchCreateRequest: ProtobufMessage {
     filters: [WatchCreateRequest.FilterType] = [],
     prevKv: Bool = false,
     watchID: Int64 = 0,
-    fragment: Bool = false
+    fragment: Bool = false,
+    withOrigin: Bool = false
   ) {
     self.key = key
     self.rangeEnd = rangeEnd
@@ -95,6 +98,7 @@ public struct WatchCreateRequest: ProtobufMessage {
     self.prevKv = prevKv
     self.watchID = watchID
     self.fragment = fragment
+    self.withOrigin = withOrigin
   }
 
   public mutating func merge(
@@ -113,6 +117,7 @@ public struct WatchCreateRequest: ProtobufMessage {
       case 6: prevKv = try reader.readBool(field)
       case 7: watchID = try reader.readInt64(field)
       case 8: fragment = try reader.readBool(field)
+      case 1000: withOrigin = try reader.readBool(field)
       default: try reader.skip(field)
       }
     }
@@ -131,6 +136,7 @@ public struct WatchCreateRequest: ProtobufMessage {
     if prevKv { length += 2 }
     if watchID != 0 { length += 1 + varintLength(UInt64(bitPattern: watchID)) }
     if fragment { length += 2 }
+    if withOrigin { length += 3 }
     return length
   }
 
@@ -143,6 +149,7 @@ public struct WatchCreateRequest: ProtobufMessage {
     if prevKv { buffer.write(varint: 1, field: 6) }
     if watchID != 0 { buffer.write(varint: UInt64(bitPattern: watchID), field: 7) }
     if fragment { buffer.write(varint: 1, field: 8) }
+    if withOrigin { buffer.write(varint: 1, field: 1000) }
   }
 }
 

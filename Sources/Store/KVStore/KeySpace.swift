@@ -213,7 +213,7 @@ extension KeySpace {
     if request.mayPut { try refuseWhenFull() }
     let path = resolve(request)
     try precheck(path)
-    var write = beginWrite(command)
+    var write = beginWrite(command, request)
     counters.transactions += 1
     writer.beginTransaction()
     run(path, &write, &writer)

@@ -387,6 +387,8 @@ def gateway_schema(schema: Schema) -> list[str]:
         out += [f"// {name}"] if messages[name].members else []
         for member in messages[name].members:
             for field in member.fields if isinstance(member, Oneof) else [member]:
+                if field.number >= 1000:
+                    continue
                 kind = field.kind
                 if field.is_message:
                     kind = f"message({index(used, kind)})"

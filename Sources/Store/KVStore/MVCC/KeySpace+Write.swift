@@ -13,6 +13,22 @@ extension KeySpace {
     WriteContext(main: revision + 1, user: writerName(command.identity))
   }
 
+  /// Begins a transaction, which can name its client. Only an API server can also name a user,
+  /// unless the store has no access control.
+  ///
+  /// Earlier releases ignore both names. Hashes leave them out, so such members still agree.
+  func beginWrite(_ command: Command, _ request: TxnRequest) -> WriteContext {
+    if request.client.isEmpty, request.apiUser.isEmpty { return beginWrite(command) }
+    var origin = WriteOrigin(storeUser: writerName(command.identity), client: request.client)
+    let isAPIServer = command.identity?.organizations.contains(Self.apiServerRole) == true
+    if isAPIServer || certificateRoles == nil && !auth.isEnabled {
+      origin.apiUser = request.apiUser
+    }
+    return WriteContext(main: revision + 1, user: origin.encoded)
+  }
+
+  private static let apiServerRole: Bytes = "apiserver"
+
   /// A request that wrote nothing keeps the revision.
   mutating func commit(_ write: WriteContext) {
     if write.sub > 0 { revision = write.main }

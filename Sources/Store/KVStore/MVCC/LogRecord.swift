@@ -5,7 +5,8 @@ import Base
 /// Layout, little-endian: body length and key length (4 bytes each), ordinal, main revision,
 /// ordinal of the key's previous record (0: none), wall milliseconds (8 bytes each), sub revision
 /// (4 bytes; bit 31: a deletion), length of the user's name (4 bytes); then the body, which is the
-/// encoded mvccpb.KeyValue as events and ranges carry it, then the user's name.
+/// encoded mvccpb.KeyValue as events and ranges carry it, then the user's name, or an
+/// encoded `WriteOrigin`.
 struct LogRecord {
   static let headerBytes = 48
   static let tombstoneBit: UInt32 = 1 << 31

@@ -68,7 +68,7 @@ extension KeySpace {
         let position = pass.add(record)
         events.append(
           pass.event(
-            position, withPrevious: watcher.wantsPrevious, compacted: compacted, log: log))
+            position, for: watcher, compacted: compacted, log: log))
       }
       place = (place.segment + 1, 0)
     }
@@ -149,7 +149,7 @@ extension KeySpace {
     var bytes = 0
     for position in records {
       let event = pass.event(
-        position, withPrevious: watcher.wantsPrevious, compacted: compacted, log: log)
+        position, for: watcher, compacted: compacted, log: log)
       events.append(event)
       bytes += event.count
       budget.bytes -= event.count

@@ -107,6 +107,7 @@ extension KeySpace {
         stream: stream, id: id, range: range, identity: identity?.detached,
         skipsPuts: request.filters.contains(.noput),
         skipsDeletes: request.filters.contains(.nodelete), wantsPrevious: request.prevKv,
+        wantsOrigin: request.withOrigin,
         wantsProgress: request.progressNotify, mayFragment: request.fragment,
         next: request.startRevision == 0 ? revision + 1 : request.startRevision, grants: grants,
         lastSent: now))

@@ -100,7 +100,7 @@ extension KeySpace {
       while link >= 0 {
         events.append(
           pass.event(
-            pass.links[link].record, withPrevious: watcher.wantsPrevious, compacted: compacted,
+            pass.links[link].record, for: watcher, compacted: compacted,
             log: log))
         link = pass.links[link].next
       }

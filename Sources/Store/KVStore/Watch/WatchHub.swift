@@ -35,6 +35,7 @@ struct Watcher {
   let skipsPuts: Bool
   let skipsDeletes: Bool
   let wantsPrevious: Bool
+  let wantsOrigin: Bool
   let wantsProgress: Bool
   let mayFragment: Bool
   /// Revisions below are delivered, or were not asked for.

@@ -1,4 +1,5 @@
 import Base
+import Protobuf
 
 /// One run of new or old records, with the events that watchers get of them.
 struct WatchPass {
@@ -34,11 +35,11 @@ struct WatchPass {
 
   /// The event of a record; it is encoded when it is first asked for.
   mutating func event(
-    _ position: Int, withPrevious wantsPrevious: Bool, compacted: Int64,
-    log: borrowing RevisionLog
+    _ position: Int, for watcher: borrowing Watcher, compacted: Int64, log: borrowing RevisionLog
   ) -> Range<Int> {
+    let wantsPrevious = watcher.wantsPrevious
     let known = wantsPrevious ? withPrevious[position] : plain[position]
-    if !known.isEmpty { return known }
+    if !known.isEmpty, !watcher.wantsOrigin { return known }
     let record = records[position]
     let start = encoded.count
     if record.isTombstone { encoded.write([0x08, 0x01]) }
@@ -49,6 +50,12 @@ struct WatchPass {
       var previous = log.record(record.previous)
       while let same = previous, same.main == record.main { previous = log.record(same.previous) }
       if let previous, !previous.isTombstone { previous.write(into: &encoded, field: 3) }
+    }
+    // Few watchers ask for the origin, so their events are not shared.
+    if watcher.wantsOrigin {
+      encoded.write(varint: UInt64(bitPattern: record.wallMilliseconds), field: 1000)
+      encoded.write(bytes: record.user, field: 1001)
+      return start..<encoded.count
     }
     let range = start..<encoded.count
     if wantsPrevious { withPrevious[position] = range } else { plain[position] = range }

@@ -1,0 +1,55 @@
+public import Base
+
+/// The author of a store revision, which the store keeps with each change until it is compacted.
+public struct WriteOrigin: Hashable, Sendable {
+  /// The store's own user: a certificate's common name, or the user of a token.
+  public var storeUser: Bytes
+  /// The program that made the change, as it names itself. It is empty if none was given.
+  public var client: Bytes
+  /// The Kubernetes user for whom an API server wrote. It is empty for any other write.
+  public var apiUser: Bytes
+
+  /// A longer client or API user name is truncated.
+  private static let nameBytesMax = 256
+  private static let controllerPrefix: Bytes = "controller/"
+
+  public init(storeUser: Bytes, client: Bytes = Bytes(), apiUser: Bytes = Bytes()) {
+    (self.storeUser, self.client, self.apiUser) = (storeUser, client, apiUser)
+  }
+
+  /// Reads the names, which are separated by zero bytes. Earlier releases stored only the first.
+  public init(decoding bytes: Bytes) {
+    var rest = bytes
+    func next() -> Bytes {
+      let name = Self.field(rest)
+      rest = rest.dropFirst(min(rest.count, name.count + 1))
+      return name
+    }
+    self.init(storeUser: next(), client: next(), apiUser: next())
+  }
+
+  public var encoded: Bytes {
+    var buffer = ByteBuffer(capacity: 128)
+    buffer.write(Self.field(storeUser))
+    for name in [client, apiUser] {
+      buffer.write(0 as UInt8)
+      buffer.write(Self.field(name.prefix(Self.nameBytesMax)))
+    }
+    return buffer.take()
+  }
+
+  /// The authenticated user who is responsible for the change.
+  public var user: Bytes { apiUser.isEmpty ? storeUser : apiUser }
+
+  /// Whether a built-in reconciler made the change. An API user cannot claim that by User-Agent.
+  public var isController: Bool { apiUser.isEmpty && client.hasPrefix(Self.controllerPrefix) }
+
+  /// Returns the client name with which a built-in reconciler writes.
+  public static func client(ofController name: String) -> Bytes {
+    Bytes(joining: [controllerPrefix, Bytes(name)])
+  }
+
+  private static func field(_ bytes: Bytes) -> Bytes {
+    bytes.prefix(bytes.firstOffset { $0 == 0 } ?? bytes.count)
+  }
+}
