@@ -8,7 +8,7 @@ internal import COpenSSL
 /// single key would be safe for 2^32 messages only, which a busy log writes within weeks.
 ///
 /// A sealed message is the 16 random bytes, the ciphertext and a tag of 16 bytes.
-public struct SymmetricKey: Sendable {
+public struct SymmetricKey: EncryptionKey {
   public static let byteCount = 32
   private static let saltBytes = 16
   private static let tagBytes = 16
@@ -35,7 +35,7 @@ public struct SymmetricKey: Sendable {
   }
 
   /// Tells keys apart, and gives nothing of this one away.
-  public var fingerprint: UInt64 {
+  public var name: UInt64 {
     derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
   }
 

@@ -17,14 +17,6 @@ package enum KeyFile {
     case notAKey(line: Int)
   }
 
-  private struct Key: EncryptionKey {
-    let key: SymmetricKey
-    let name: UInt64
-
-    func seal(_ plain: Bytes, context: Bytes) -> Bytes { key.seal(plain, context: context) }
-    func open(_ sealed: Bytes, context: Bytes) -> Bytes? { key.open(sealed, context: context) }
-  }
-
   /// An empty path stands for no encryption.
   static func read(_ path: String) throws(StartError) -> Encryption {
     guard !path.isEmpty else { return Encryption() }
@@ -42,7 +34,7 @@ package enum KeyFile {
   }
 
   static func encryption(in content: Bytes) throws(Fault) -> Encryption {
-    var keys: [Key?] = []
+    var keys: [SymmetricKey?] = []
     let lines = text(of: content).split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (place, line) in lines.enumerated() {
@@ -50,7 +42,7 @@ package enum KeyFile {
       if word.isEmpty { continue }
       let key = [Hex.decode(word), Base64.decode(word)].compactMap { $0.flatMap(SymmetricKey.init) }
       guard !key.isEmpty || word == "none" else { throw .notAKey(line: place + 1) }
-      keys.append(key.first.map { Key(key: $0, name: $0.fingerprint) })
+      keys.append(key.first)
     }
     guard let current = keys.first else { throw .empty }
     return Encryption(current: current, former: keys.dropFirst().compactMap { $0 })
