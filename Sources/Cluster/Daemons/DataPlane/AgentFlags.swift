@@ -54,6 +54,9 @@ public struct AgentFlags {
       "node-lease-duration", .duration, default: "10s",
       help: "time without a heartbeat after which the node is considered unreachable")
     flags.declareTLSFlags()
+    flags.declare(
+      "deleted-volume-retention", .duration, default: "24h",
+      help: "how long the data of a deleted local volume can be recovered; 0 removes it at once")
     EvictionFlags.declare(in: &flags)
     NodeFlags.declare(in: &flags)
     declareAPIServers(in: &flags)
@@ -172,6 +175,7 @@ public struct AgentFlags {
     configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try network()
     configuration.eviction = try eviction()
+    configuration.deletedVolumeRetention = values.duration("deleted-volume-retention")
     try NodeFlags(values: values).apply(to: &configuration)
     configuration.leaseSeconds = try leaseSeconds()
     configuration.agentPort = try agentPort()

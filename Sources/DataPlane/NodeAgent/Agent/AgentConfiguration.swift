@@ -32,6 +32,8 @@ public struct AgentConfiguration: Sendable {
   public var logRotation = LogRotation()
   public var network = NetworkSettings()
   public var eviction = EvictionSettings()
+  /// How long the data of a deleted local volume can be recovered.
+  public var deletedVolumeRetention = Duration.seconds(86_400)
   public var resources = NodeResources()
   public var registration = NodeRegistration()
   public var imageCollection = ImageCollectionPolicy()

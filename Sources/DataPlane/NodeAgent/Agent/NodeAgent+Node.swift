@@ -52,11 +52,8 @@ extension NodeAgent {
 
   private func describeStorageAndPlugins(in report: inout NodeReport) throws(Errno) {
     let space = try Files.space(configuration.folder)
-    report.reservableBytes =
-      SpaceReservation(
-        availableBytes: Int64(clamping: space.availableBytes),
-        totalBytes: Int64(clamping: space.totalBytes)
-      ).bytesMax
+    let deleted = DeletedVolumes(in: NodeDirectory(configuration.folder).volumesPath)
+    report.reservableBytes = SpaceReservation(space, freeing: deleted.reservedBytes).bytesMax
     switch supplier.plugins() {
     case .success(let plugins): plugins.describe(in: &report)
     case .failure(let failure):

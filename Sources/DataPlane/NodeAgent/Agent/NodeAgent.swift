@@ -253,7 +253,7 @@ public final class NodeAgent {
       supplier.perform(order, forVolume: name) { [weak self, host] outcome in
         // The scheduler must see the remaining space before it places the next volume.
         switch order {
-        case .make, .delete: self?.reportNode()
+        case .make, .recover, .delete, .softDelete: self?.reportNode()
         case .keep, .deleteIfEmpty, .use, .release: break
         }
         host.take(.volume(name: name, outcome))

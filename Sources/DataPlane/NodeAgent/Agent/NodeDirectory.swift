@@ -82,7 +82,9 @@ public struct NodeDirectory: Sendable {
   func volumes() throws(HostFailure) -> [LocalVolume] {
     guard Files.exists(volumesPath) else { return [] }
     return try trying(to: "list \(volumesPath)") { () throws(Errno) in
-      try Files.list(volumesPath).map { LocalVolume($0, of: self) }
+      try Files.list(volumesPath).filter { $0 != DeletedVolumes.directoryName }.map {
+        LocalVolume($0, of: self)
+      }
     }
   }
 

@@ -145,7 +145,9 @@ final class PrerequisiteRunner {
   ) {
     guard order.isForCSI else {
       let volume = LocalVolume(name, of: NodeDirectory(configuration.folder))
-      return loop.offload(to: provisioners, { volume.carryOut(order) }, completion: completion)
+      let keeps = configuration.deletedVolumeRetention > .zero
+      return loop.offload(
+        to: provisioners, { volume.carryOut(order, keepsDeleted: keeps) }, completion: completion)
     }
     switch plugins() {
     case .success(let plugins): plugins.carryOut(order, forVolume: name, completion: completion)

@@ -16,6 +16,9 @@ final class PressureMonitor {
   private let shutdownFiles: ShutdownFiles
   /// The second thread serves a shortage of memory while the first walks through a full disk.
   private let workers: WorkerPool
+  private let deletedVolumes: DeletedVolumes
+  private let retention: Duration
+  private var isExpiring = false
   private var timer: RepeatingTimer?
   private var lastComplaint: String?
 
@@ -32,6 +35,8 @@ final class PressureMonitor {
     stocks = HostResources(nodeFolder: configuration.folder, imageFolder: configuration.imageFolder)
     surveyor = Surveyor(podsFolder: configuration.podsFolder)
     shutdownFiles = ShutdownFiles(NodeDirectory(configuration.folder))
+    deletedVolumes = DeletedVolumes(in: NodeDirectory(configuration.folder).volumesPath)
+    retention = configuration.deletedVolumeRetention
     workers = try WorkerPool(threads: 2)
   }
 
@@ -44,6 +49,7 @@ final class PressureMonitor {
 
   private func look() {
     host.take(.measured(stocks.read()))
+    expireDeletedVolumes()
     do throws(HostFailure) {
       host.take(.shutdown(try shutdownFiles.announcement()))
     } catch {
@@ -59,7 +65,32 @@ final class PressureMonitor {
     }
   }
 
+  private func expireDeletedVolumes() {
+    guard !isExpiring, !deletedVolumes.isEmpty else { return }
+    isExpiring = true
+    removeDeletedVolumes(olderThan: retention) { [self] in isExpiring = false }
+  }
+
+  private func removeDeletedVolumes(olderThan age: Duration, then next: @escaping () -> Void) {
+    loop.offload(to: workers) { [deletedVolumes] in
+      Result { () throws(Errno) in try deletedVolumes.expire(after: age) }
+    } completion: { [self] outcome in
+      if case .failure(let error) = outcome {
+        complain(HostFailure("cannot remove a deleted volume: \(error)"))
+      }
+      next()
+    }
+  }
+
+  /// Deleted volumes are removed before any image or pod.
   func perform(_ survey: Survey) {
+    guard [.nodeBytes, .nodeInodes].contains(survey.signal) else {
+      return removeImages(for: survey)
+    }
+    removeDeletedVolumes(olderThan: .zero) { [self] in removeImages(for: survey) }
+  }
+
+  private func removeImages(for survey: Survey) {
     guard stocks.isUsedByImages(survey.signal) else { return measure(survey) }
     images.removeUnused { [self] in measure(survey) }
   }

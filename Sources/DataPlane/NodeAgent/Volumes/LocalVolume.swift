@@ -39,14 +39,22 @@ struct LocalVolume {
   /// A volume is made under this name, which no other can have, and so appears complete.
   private var draft: LocalVolume { LocalVolume("." + name, of: node) }
 
-  func carryOut(_ order: VolumeOrder) -> VolumeOutcome {
+  /// Without `keepsDeleted`, every deletion removes the data at once.
+  func carryOut(_ order: VolumeOrder, keepsDeleted: Bool = true) -> VolumeOutcome {
     do throws(HostFailure) {
       switch order {
       case .make(let bytes):
         if !Files.exists(folder) { try make(bytes: bytes) }
         return try keep(bytes: bytes)
       case .keep(let bytes): return try keep(bytes: bytes)
-      case .delete, .deleteIfEmpty:
+      case .recover(let bytes, let source, let claim):
+        if !Files.exists(folder) { try recover(source, claim: claim) }
+        return try keep(bytes: bytes)
+      case .softDelete(let claim) where keepsDeleted:
+        try draft.remove()
+        try softDelete(claim: claim)
+        return .deleted
+      case .delete, .softDelete, .deleteIfEmpty:
         try draft.remove()
         if order == .deleteIfEmpty, try hasFiles() { return .deleted }
         try remove()
@@ -147,6 +155,36 @@ struct LocalVolume {
     if Files.exists(image.file) { try image.mount() }
     guard Files.exists(data) else { return false }
     return try trying(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
+  }
+
+  private func softDelete(claim: String) throws(HostFailure) {
+    guard Files.exists(folder) else { return }
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    try unmount()
+    try trying(to: "delete \(folder)") { () throws(Errno) in
+      do throws(Errno) {
+        try DeletedVolumes(in: node.volumesPath).add(folder, named: name, claim: claim)
+      } catch {
+        // On a full disk, the volume would be removed next anyway.
+        guard error == .noSpace else { throw error }
+        try Mounts.removeTree(folder)
+      }
+    }
+  }
+
+  private func recover(_ source: String, claim: String) throws(HostFailure) {
+    if try node.volumes().contains(where: { $0.name == source }) {
+      throw HostFailure("waiting until the volume \(source) is deleted, to recover its data")
+    }
+    let isRecovered = try trying(to: "recover \(source)") { () throws(Errno) in
+      try DeletedVolumes(in: node.volumesPath).recover(source, claim: claim, to: folder)
+    }
+    guard isRecovered else {
+      throw HostFailure(
+        "\(VolumeRecovery.lostMessage) \(source) of the PVC \(claim); to get an empty volume, "
+          + "remove the PVC's annotation \(VolumeRecovery.annotation)")
+    }
   }
 
   private func remove() throws(HostFailure) {

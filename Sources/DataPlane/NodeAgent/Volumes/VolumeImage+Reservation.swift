@@ -13,7 +13,8 @@ extension VolumeImage {
   func reserve(bytes: Int64) throws(HostFailure) -> String? {
     try trying(to: "reserve space for \(file)") { () throws(Errno) -> String? in
       // Concurrent reservations would both count the same free space.
-      let volumes = try Files.open(Files.folder(of: Files.folder(of: file)), [.read, .folder])
+      let volumesPath = Files.folder(of: Files.folder(of: file))
+      let volumes = try Files.open(volumesPath, [.read, .folder])
       try volumes.lock()
       defer { extendLifetime(volumes) }
       let image = try Files.open(file, [.write, .create])
@@ -26,7 +27,8 @@ extension VolumeImage {
         return refusal + "the file system is copy-on-write"
       }
       if missing == 0, size == before.size { return nil }
-      guard missing <= SpaceReservation(disk).bytesMax else {
+      try DeletedVolumes(in: volumesPath).makeRoom(toReserve: missing)
+      guard missing <= SpaceReservation(try Files.space(file)).bytesMax else {
         return refusal + "the disk would be almost full"
       }
       do throws(Errno) {
@@ -68,9 +70,9 @@ extension VolumeImage {
 }
 
 extension SpaceReservation {
-  fileprivate init(_ disk: FileSystemSpace) {
+  init(_ disk: FileSystemSpace, freeing freed: UInt64 = 0) {
     self.init(
-      availableBytes: Int64(clamping: disk.availableBytes),
+      availableBytes: Int64(clamping: disk.availableBytes + freed),
       totalBytes: Int64(clamping: disk.totalBytes))
   }
 }

@@ -72,11 +72,11 @@ public struct HollowHost: Sendable {
 
   private mutating func take(_ order: VolumeOrder, _ name: String) -> VolumeOutcome {
     switch order {
-    case .make(let bytes), .keep(let bytes):
+    case .make(let bytes), .keep(let bytes), .recover(let bytes, _, _):
       volumes[name] = max(bytes, volumes[name] ?? 0)
       return .ready(path: "/hollow/volumes/\(name)")
     case .use: return .ready(path: "/hollow/volumes/\(name)")
-    case .delete, .deleteIfEmpty, .release:
+    case .delete, .softDelete, .deleteIfEmpty, .release:
       volumes[name] = nil
       return .deleted
     }

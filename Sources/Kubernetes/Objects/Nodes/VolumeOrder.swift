@@ -10,6 +10,11 @@ public enum VolumeOrder: Hashable, Sendable {
   case keep(bytes: Int64)
   /// Delete the volume with its data.
   case delete
+  /// Delete the volume, but keep its data for a while. `claim` is `NAMESPACE/NAME`. A node of an
+  /// earlier release reads this as `delete`.
+  case softDelete(claim: String)
+  /// Make the volume from the data of a deleted one, whose claim had the same namespace and name.
+  case recover(bytes: Int64, from: String, claim: String)
   /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
   /// store was restored from a backup that was taken during provisioning.
   case deleteIfEmpty
@@ -35,9 +40,13 @@ public enum VolumeOrder: Hashable, Sendable {
   /// Returns nil for a value that orders nothing.
   public init?(_ json: JSONObject) {
     let bytes = json["bytes"]?.int64 ?? 0
+    let claim = json["claim"]?.string ?? ""
     switch json["action"]?.string {
     case "make" where bytes > 0: self = .make(bytes: bytes)
     case "keep" where bytes > 0: self = .keep(bytes: bytes)
+    case "recover" where bytes > 0:
+      self = .recover(bytes: bytes, from: json["from"]?.string ?? "", claim: claim)
+    case "delete" where !claim.isEmpty: self = .softDelete(claim: claim)
     case "delete": self = json["ifEmpty"] == true ? .deleteIfEmpty : .delete
     case "use":
       self = .use(
@@ -53,8 +62,13 @@ public enum VolumeOrder: Hashable, Sendable {
   public var isForCSI: Bool {
     switch self {
     case .use, .release: true
-    case .make, .keep, .delete, .deleteIfEmpty: false
+    case .make, .keep, .recover, .delete, .softDelete, .deleteIfEmpty: false
     }
+  }
+
+  /// Whether the order deletes a volume even if it has data.
+  public var deletesData: Bool {
+    if case .softDelete = self { true } else { self == .delete }
   }
 
   public var json: JSONObject {
@@ -62,7 +76,8 @@ public enum VolumeOrder: Hashable, Sendable {
       switch self {
       case .make(let bytes): ("make", bytes)
       case .keep(let bytes): ("keep", bytes)
-      case .delete, .deleteIfEmpty: ("delete", nil)
+      case .recover(let bytes, _, _): ("recover", bytes)
+      case .delete, .softDelete, .deleteIfEmpty: ("delete", nil)
       case .use(let use): ("use", use.expandedBytes)
       case .release: ("release", nil)
       }
@@ -70,6 +85,10 @@ public enum VolumeOrder: Hashable, Sendable {
     json["action"] = .string(action)
     json["bytes"] = bytes.map { .number(JSONNumber($0)) }
     if self == .deleteIfEmpty { json["ifEmpty"] = true }
+    if case .softDelete(let claim) = self { json["claim"] = .string(claim) }
+    if case .recover(_, let source, let claim) = self {
+      (json["from"], json["claim"]) = (.string(source), .string(claim))
+    }
     if case .use(let use) = self {
       json["accessMode"] = .string(use.accessMode)
       json["publishContext"] = StringMap(use.publishContext).value

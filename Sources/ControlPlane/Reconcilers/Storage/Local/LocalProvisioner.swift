@@ -6,6 +6,7 @@ public import ReconcilerKit
 /// records how far its life has come:
 ///
 ///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
+///     a claim names a deleted volume --> recover, which continues like make
 ///     make --> the claim or the node is gone --> delete if empty
 ///     keep --> released under the policy Delete --> delete --> deleted: no volume, no order
 ///     keep --> the PersistentVolume is removed otherwise --> no order, and the data stays

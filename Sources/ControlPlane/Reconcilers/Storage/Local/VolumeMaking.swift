@@ -10,11 +10,10 @@ struct VolumeMaking {
   var plan: Plan {
     switch operation.order {
     case .keep: write(operation.withdrawal)
-    case .delete where operation.outcome == .deleted,
-      .deleteIfEmpty where operation.outcome == .deleted:
-      write(operation.withdrawal)
-    case .make: request.map(pursue) ?? abandon()
-    case .delete, .deleteIfEmpty, nil: request.map(pursue) ?? .nothing
+    case .delete, .softDelete, .deleteIfEmpty:
+      operation.outcome == .deleted ? write(operation.withdrawal) : request.map(pursue) ?? .nothing
+    case .make, .recover: request.map(pursue) ?? abandon()
+    case nil: request.map(pursue) ?? .nothing
     case .use, .release: .nothing
     }
   }
@@ -34,14 +33,14 @@ struct VolumeMaking {
   private func pursue(_ request: VolumeRequest) -> Plan {
     let claim = request.claim
     guard let node = view[place.nodeKey] else { return reschedule(request, because: "not found") }
-    if operation.order == .delete || operation.order == .deleteIfEmpty { return .nothing }
+    if operation.order?.deletesData == true || operation.order == .deleteIfEmpty { return .nothing }
     let bytes = request.capacity.value
-    guard operation.order == .make(bytes: bytes) else {
+    guard operation.order == request.order else {
       let note = EventNote(
         regarding: claim.object, reason: "Provisioning",
         message: "External provisioner is provisioning volume for claim "
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
-      return write([operation.give(.make(bytes: bytes))], event: note)
+      return write([operation.give(request.order)], event: note)
     }
     // Until the taint has followed the condition, the scheduler could choose this node again.
     let isTainted =
@@ -72,6 +71,10 @@ struct VolumeMaking {
   /// Without the annotation the scheduler chooses again. If it insists on a silent node, the claim
   /// waits behind the order to delete, so the two do not go round in circles.
   private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
+    // No other node has the data.
+    if case .recover = request.order {
+      return .telling([request.failure("node \"\(place.node)\" \(state)")], in: view)
+    }
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
     var intents: [Intent] = [.update(from: request.claim.object, to: updated.json)]

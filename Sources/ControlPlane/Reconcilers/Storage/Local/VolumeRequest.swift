@@ -15,6 +15,15 @@ struct VolumeRequest {
 
   var capacity: Quantity { max(claim.request, Self.capacityMin) }
 
+  /// The order that creates the volume, either empty or from a deleted one.
+  var order: VolumeOrder {
+    guard let source = claim.meta.annotations[VolumeRecovery.annotation] else {
+      return .make(bytes: capacity.value)
+    }
+    return .recover(
+      bytes: capacity.value, from: source, claim: "\(claim.key.namespace)/\(claim.key.name)")
+  }
+
   /// The reason why a local volume cannot satisfy the PVC and its StorageClass.
   var refusal: String? {
     if claim.selectedNode == nil {

@@ -14,7 +14,7 @@ struct VolumeUpkeep {
   var plan: Plan {
     // Another's finalizer may hold the object long after all is done here.
     if volume.meta.isBeingDeleted, !isHeld { return .nothing }
-    if operation.order == .delete { return awaitDeletion() }
+    if operation.order?.deletesData == true { return awaitDeletion() }
     let claim = volume.claim(in: view)
     if let claim, claim.volumeName == volume.name { return keep(for: claim) }
     // A claim that has been bound to the volume keeps it, whatever has become of the `claimRef`.
@@ -25,7 +25,10 @@ struct VolumeUpkeep {
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
     {
-      return write([operation.give(.delete), .delete(volume.object, DeleteOptions())])
+      let order = volume.claimKey.map {
+        VolumeOrder.softDelete(claim: "\($0.namespace)/\($0.name)")
+      }
+      return write([operation.give(order ?? .delete), .delete(volume.object, DeleteOptions())])
     }
     return volume.meta.isBeingDeleted ? write([letGo]) : keep(for: nil)
   }

@@ -1,0 +1,105 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// The deleted volumes that a node still has, so that they can be recovered. Every call blocks.
+///
+///     volumes/.deleted/<name>           the directory of the `LocalVolume`, not mounted
+///     volumes/.deleted/<name>/deleted   the time of the deletion in milliseconds, and the claim
+///
+/// That file is removed first, so a volume that was removed in part is never recovered.
+struct DeletedVolumes: Sendable {
+  /// The directory is inside `volumes`, which may be a separate file system.
+  static let directoryName = ".deleted"
+  private let path: String
+
+  init(in volumesPath: String) { path = "\(volumesPath)/\(Self.directoryName)" }
+
+  var isEmpty: Bool { names.isEmpty }
+
+  /// The disk space that the volumes have reserved. Plain directories reserve none.
+  var reservedBytes: UInt64 {
+    names.reduce(0) { $0 + ((try? Files.status("\(path)/\($1)/image"))?.allocatedBytes ?? 0) }
+  }
+
+  /// Moves the directory of an unmounted volume here.
+  func add(_ directory: String, named name: String, claim: String) throws(Errno) {
+    let record = "\(Machine.wallTime().milliseconds) \(claim)"
+    try Files.replace(directory + "/deleted", with: Bytes(record))
+    try Files.makeFolders(path)
+    try locked { () throws(Errno) in
+      // A restored backup can bring back a volume of the same name.
+      try remove(name)
+      try move(directory, to: "\(path)/\(name)")
+    }
+  }
+
+  /// Moves a volume to `directory`. Returns false if there is none of this name and claim.
+  func recover(_ name: String, claim: String, to directory: String) throws(Errno) -> Bool {
+    guard names.contains(exactly: name) else { return false }
+    return try locked { () throws(Errno) in
+      guard try record(of: name)?.claim == claim else { return false }
+      try move("\(path)/\(name)", to: directory)
+      return true
+    }
+  }
+
+  /// Removes volumes, oldest first, as long as the condition holds for the volume's age.
+  func removeOldest(while condition: (Duration) throws(Errno) -> Bool) throws(Errno) {
+    guard !isEmpty else { return }
+    try locked { () throws(Errno) in
+      let times = try names.map { name throws(Errno) in (try record(of: name)?.time ?? 0, name) }
+      for (time, name) in times.sorted(by: <) {
+        let age = Duration.milliseconds(Machine.wallTime().milliseconds) - .milliseconds(time)
+        guard try condition(age) else { return }
+        try remove(name)
+      }
+    }
+  }
+
+  /// Removes the volumes that have expired, and more if the disk is almost full.
+  func expire(after retention: Duration) throws(Errno) {
+    try removeOldest { age throws(Errno) in
+      if age >= retention { return true }
+      return SpaceReservation(try Files.space(path)).bytesMax == 0
+    }
+  }
+
+  /// Removes volumes until `bytes` can be reserved. Removes none if that would not be enough.
+  func makeRoom(toReserve bytes: UInt64) throws(Errno) {
+    try removeOldest { _ throws(Errno) in
+      let disk = try Files.space(path)
+      return SpaceReservation(disk).bytesMax < bytes
+        && SpaceReservation(disk, freeing: UInt64(DiskUse(of: [path]).bytes)).bytesMax >= bytes
+    }
+  }
+
+  private var names: [String] { (try? Files.list(path)) ?? [] }
+
+  private func record(of name: String) throws(Errno) -> (time: Int64, claim: String)? {
+    let file = "\(path)/\(name)/deleted"
+    guard Files.exists(file), let (time, claim) = try Files.read(file).text.split(atFirst: " ")
+    else { return nil }
+    return Int64(time).map { ($0, String(claim)) }
+  }
+
+  private func move(_ source: String, to target: String) throws(Errno) {
+    try Files.rename(source, to: target)
+    for moved in [target, source] { try Files.syncFolder(Files.folder(of: moved)) }
+  }
+
+  private func remove(_ name: String) throws(Errno) {
+    let directory = "\(path)/\(name)"
+    guard Files.exists(directory) else { return }
+    try Files.removeTree(directory + "/deleted")
+    try Files.syncFolder(directory)
+    try Mounts.removeTree(directory)
+  }
+
+  private func locked<Value>(_ body: () throws(Errno) -> Value) throws(Errno) -> Value {
+    let lock = try Files.open(path, [.read, .folder])
+    try lock.lock()
+    defer { extendLifetime(lock) }
+    return try body()
+  }
+}
