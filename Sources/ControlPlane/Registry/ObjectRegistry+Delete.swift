@@ -20,6 +20,10 @@ extension ObjectRegistry {
         key.kind, name: key.name,
         reason: "this is a system priority class and cannot be deleted")
     }
+    // Evictions and reconcilers, which have a field manager, must be able to replace any pod.
+    if key.kind != .pod || options.disruption == nil && context.manager == nil {
+      try DeletionProtection.check(old, at: key, in: view)
+    }
     var object = old.json
     Self.markDeletion(of: old, in: &object, options, now: context.now)
     if !old.meta.isBeingDeleted { options.disruption?.mark(&object, at: context.now) }

@@ -1,5 +1,6 @@
 import JSON
 import Objects
+import Registry
 
 /// One pod template in the history of a StatefulSet or a DaemonSet (apps/v1 ControllerRevision).
 struct ControllerRevision {
@@ -42,6 +43,7 @@ struct ControllerRevision {
       $0.labels = template.metadata.labels
       $0.labels[hashLabel] = hash
       $0.annotations = AnyKind.Object(set).metadata.annotations
+      $0.annotations[DeletionProtection.annotation] = nil
       $0.ownerReferences = set.asController
     }
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import Registry
 
 /// A ReplicaSet of a Deployment, with what a rollout asks of it.
 struct OwnedReplicaSet {
@@ -89,7 +90,7 @@ enum RolloutAnnotation {
   /// Those of a Deployment that its ReplicaSets do not get.
   static let kept: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChange.noteAnnotation, SteeringOrder.annotation,
+    RestartOnChange.noteAnnotation, SteeringOrder.annotation, DeletionProtection.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]
