@@ -1,0 +1,161 @@
+import Base
+import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+
+/// Runs the real reconcilers and the scheduler on a copy of the cluster's state, in memory.
+///
+/// Only the keys that a write concerns are planned, so the result is what that write causes.
+struct ClusterCopy {
+  struct Work: Hashable {
+    let reconciler: Int
+    let key: WorkKey
+  }
+
+  private(set) var view: ClusterView
+  private(set) var now: WallTime
+  private(set) var revision: Int64
+  /// The keys that were written since the caller last emptied this.
+  var written: Set<StoreKey> = []
+  /// The rejection of each key whose last plan had one.
+  private(set) var rejections: [Work: Rejection] = [:]
+  /// The webhooks and policies that only an API server can evaluate.
+  var skippedAdmission: Set<String> = []
+  let registry: ObjectRegistry
+  private let reconcilers: [(reconciler: any Reconciler, collections: Set<Collection>)]
+  private var indexes: [(any ViewIndex)?]
+  private var queue = Deque<Work>()
+  private var queued: Set<Work> = []
+  private var rejected: [Work] = []
+  private var timers: [(due: WallTime, work: Work)] = []
+  private var memories: [Work: any Sendable] = [:]
+  private var random: PRNG
+  private let lastRevision: Int64
+
+  /// The others depend on nodes, metrics or the time of day, or do not affect pods and Services.
+  private static let reconcilerNames: Set = [
+    "customresourcedefinition", "daemonset", "deployment", "disruption", "endpointslice",
+    "ephemeral-volume", "garbage-collector", "job", "local-provisioner", "persistentvolume-binder",
+    "replicaset", "replicationcontroller", "resource-claim", "resourcequota", "restart-on-change",
+    "serviceaccount", "statefulset", "storage-protection",
+  ]
+  static let writesMax: Int64 = 100_000
+
+  init(
+    of view: ClusterView, at revision: Int64, registry: ObjectRegistry,
+    scheduling: SchedulerConfiguration, context: PlanContext
+  ) {
+    (self.view, self.revision, self.registry) = (view, revision, registry)
+    (now, random, lastRevision) = (context.now, context.random, revision + Self.writesMax)
+    let controllers = ReconcilerTable.controllerManager().filter {
+      Self.reconcilerNames.contains($0.name)
+    }
+    reconcilers = (controllers + [Scheduler(scheduling)]).map { ($0, Set($0.collections)) }
+    indexes = reconcilers.map { $0.reconciler.index(of: view) }
+  }
+
+  var isOverLimit: Bool { revision > lastRevision }
+
+  mutating func context() -> PlanContext {
+    var context = PlanContext(now: now, random: random.fork())
+    context.admission.heldKinds = view.paramKinds
+    return context
+  }
+
+  /// Removes the webhooks, so that the policies are still evaluated for a write that has both.
+  mutating func removeWebhooks() {
+    for kind in [Kind.mutatingWebhookConfiguration, .validatingWebhookConfiguration] {
+      for configuration in view.objects(kind) {
+        skippedAdmission.insert("the webhooks of \(kind.name) \(configuration.meta.name)")
+        _ = view.remove(configuration.key)
+      }
+    }
+  }
+
+  /// Returns false if a compare fails.
+  @discardableResult
+  mutating func commit(_ transaction: ObjectTransaction) -> Bool {
+    guard !transaction.writes.isEmpty else { return true }
+    let before = transaction.writes.map { ($0.key, view[$0.key]) }
+    guard (try? view.apply(transaction, at: revision + 1)) != nil else { return false }
+    revision += 1
+    for (key, old) in before {
+      written.insert(key)
+      let new = view[key]
+      for (number, hosted) in reconcilers.enumerated()
+      where hosted.collections.contains(key.collection)
+        || key.collection.isGroup && hosted.collections.contains(.customObjects)
+      {
+        indexes[number]?.follow(old: old, new: new, in: view)
+        for work in hosted.reconciler.keys(old: old, new: new, in: view) {
+          enqueue(Work(reconciler: number, key: work))
+        }
+      }
+    }
+    return true
+  }
+
+  /// Plans keys until none is left. Rejected ones are tried again first.
+  mutating func settle() {
+    for work in exchange(&rejected, with: []) { enqueue(work) }
+    while !isOverLimit, let work = queue.popFirst() {
+      queued.remove(work)
+      plan(work)
+    }
+  }
+
+  /// Advances the clock to the next timer. Returns false if none is due by `limit`.
+  mutating func fireTimers(by limit: WallTime) -> Bool {
+    guard let next = timers.map(\.due).min(), next <= limit else { return false }
+    now = max(now, next)
+    for timer in timers where timer.due <= next { enqueue(timer.work) }
+    timers.removeAll { $0.due <= next }
+    return true
+  }
+
+  private mutating func enqueue(_ work: Work) {
+    if queued.insert(work).inserted { queue.append(work) }
+  }
+
+  private mutating func plan(_ work: Work) {
+    let reconciler = reconcilers[work.reconciler].reconciler
+    var (context, registry) = (context(), registry)
+    registry.writer = reconciler.eventSource
+    context.manager = FieldManager(
+      name: reconciler.fieldManager, operation: .update, apiVersion: "")
+    (context.memory, context.index) = (memories[work], indexes[work.reconciler].take())
+    let plan = reconciler.reconcile(work.key, in: view, context: &context)
+    (indexes[work.reconciler], rejections[work]) = (context.index.take(), nil)
+    if let delay = plan.lookAgain { addTimer(work, after: delay) }
+    for var step in plan.steps {
+      step.event = nil
+      do {
+        guard commit(try transaction(for: step, by: registry, &context)) else {
+          return addTimer(work, after: .seconds(1))
+        }
+      } catch {
+        rejections[work] = error
+        return rejected.append(work)
+      }
+    }
+    memories[work] = context.memory
+  }
+
+  private mutating func addTimer(_ work: Work, after delay: Duration) {
+    timers.append((WallTime(milliseconds: now.milliseconds + max(delay.milliseconds, 1)), work))
+  }
+
+  private mutating func transaction(
+    for step: Step, by registry: ObjectRegistry, _ context: inout PlanContext
+  ) throws(Rejection) -> ObjectTransaction {
+    do {
+      return try registry.transaction(for: step, in: view, context: &context)
+    } catch {
+      guard case .needsAPIServer(let rule) = error else { throw error }
+      skippedAdmission.insert(rule)
+      context.admission.isExempt = true
+      return try registry.transaction(for: step, in: view, context: &context)
+    }
+  }
+}
