@@ -143,10 +143,16 @@ let table = [
       "ReconcilerRuntimeCore",
     ]),
   Row(
+    "ClusterHistory", "ControlPlane", .pure,
+    [
+      "Base", "JSON", "HTTP", "EtcdAPI", "Objects", "Informers", "Schemas", "ReconcilerKit",
+      "Registry", "APIServerCore",
+    ]),
+  Row(
     "APIServer", "ControlPlane", .shell,
     [
       "Base", "Linux", "JSON", "Deflate", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient",
-      "Objects", "APIServerCore",
+      "EtcdAPI", "Objects", "APIServerCore", "ClusterHistory",
     ]),
 
   Row("ImageStoreCore", "DataPlane", .pure, ["Base", "JSON", "HTTP", "Regex"]),
@@ -253,7 +259,7 @@ let table = [
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
-      "ClusterCore",
+      "ClusterCore", "ClusterHistory",
     ]),
   Row(
     "Cluster", "Cluster", .shell,
@@ -272,7 +278,8 @@ let table = [
       "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
       "StoreClientCore", "Objects", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "NodeAgentCore", "ClusterCore", "Schemas", "NetworkModel",
-      "KubeClientCore", "ControllerRuntimeCore", "DeliveryCore",
+      "KubeClientCore", "ControllerRuntimeCore", "DeliveryCore", "HTTP", "APIServerCore",
+      "ClusterHistory",
     ]),
 
   Row("Manual", "Programs", .pure, [], excluded: ["Pages", "generate.py"]),
@@ -291,7 +298,7 @@ let table = [
       "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
-      "KeelsonReconciler", "KVStore", "ControllerRuntime",
+      "KeelsonReconciler", "KVStore", "ControllerRuntime", "ClusterHistory",
     ]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -335,6 +342,7 @@ let tests: [String: [String]] = [
   "CELTests": [],
   "CLICoreTests": [],
   "ClusterCoreTests": ["Crypto"],
+  "ClusterHistoryTests": [],
   "ConformanceTests": ["APIServer", "NodeAgent"],
   "ControllerRuntimeCoreTests": [],
   "CryptoTests": ["Linux"],
@@ -457,7 +465,7 @@ let unoptimized = [
 let optimizedForSize = [
   "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
   "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator", "ImageStoreCore",
-  "ImageStore", "NodeAgentCore", "NodeAgent",
+  "ImageStore", "NodeAgentCore", "NodeAgent", "ClusterHistory",
 ]
 
 // Loop and code motion passes take a tenth of the compile time. They speed up loops over bytes and

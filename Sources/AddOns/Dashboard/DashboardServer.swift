@@ -91,9 +91,3 @@ public struct DashboardServer: DashboardService {
     error as? APIStatus ?? APIStatus(503, "ServiceUnavailable", "\(error)")
   }
 }
-
-extension APIResponse {
-  init(json: JSONValue) {
-    self.init(.ok, ["content-type": "application/json"], body: Bytes(json.text()))
-  }
-}

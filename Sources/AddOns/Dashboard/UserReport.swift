@@ -21,12 +21,3 @@ enum UserReport {
     ]
   }
 }
-
-extension AccessAttributes {
-  /// Describes a verb on objects of a kind. A nil namespace stands for the whole cluster.
-  init(_ verb: String, _ kind: Kind, in namespace: String?, name: String = "") {
-    let resource = AccessAttributes.Resource(
-      group: kind.group, plural: kind.plural, namespace: namespace ?? "", name: name)
-    self.init(verb: verb, .resource(resource))
-  }
-}

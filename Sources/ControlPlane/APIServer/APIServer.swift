@@ -32,6 +32,7 @@ public final class APIServer {
   private var answers: GzipResponses?
   private var upstreams: Upstreams?
   private var page: DashboardRequests?
+  private var history: HistoryService?
   private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
@@ -77,7 +78,11 @@ public final class APIServer {
     outside = OutsideCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    // With one connection, the store sends the events of both watches together.
+    let caller = StoreCaller(client: client, logger: logger) { [weak self] event in
+      if self?.history?.take(event) != true { host.take(.store(event)) }
+    }
+    self.caller = caller
     host.onStep = { [weak self] in self?.stepped(in: $0) }
     host.carryOut { [weak self] in self?.perform($0) }
     let desk = RequestDesk(loop: loop, logger: logger, metrics: metrics.requests) {
@@ -89,6 +94,10 @@ public final class APIServer {
     upstreams = Upstreams(
       desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
     page = DashboardRequests(configuration.page, desk: desk, loop: loop) { host.take($0) }
+    history = try configuration.history.map { history throws(Errno) in
+      try HistoryService(
+        history, store: caller, desk: desk, metrics: metrics.registry, loop: loop, logger: logger)
+    }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
     if let pid = configuration.predecessor {
@@ -147,6 +156,7 @@ public final class APIServer {
     onStopped = body
     onReady = nil
     desk?.stopAccepting()
+    history?.prepareToStop()
     drain(by: Machine.now() + Bounds.lastRequests)
     loop.schedule(after: Bounds.stop) { [weak self] in self?.finish() }
   }
@@ -174,6 +184,7 @@ public final class APIServer {
 
   /// Hands what the desk tells to the one that is answering the request.
   private func receive(_ event: APICore.Event) {
+    if case .closed(let id) = event { history?.clientLeft(id) }
     if page?.take(event) == true { return }
     if upstreams?.take(event) != true, answers?.take(event) != true { host.take(event) }
   }
@@ -194,6 +205,10 @@ public final class APIServer {
     case .proxy(let id, let request): upstreams?.open(id, request)
     case .delegate(let id, let call): upstreams?.open(id, call, through: frontProxy)
     case .page(let id, let request): page?.open(id, request)
+    case .history(let id, let request):
+      if let history { return history.open(id, request) }
+      let reason = "it is disabled on this API server; see 'keelson help history'"
+      desk?.respond(id, HistoryRequest.unavailable(reason).response)
     case .makeObjects(let page):
       loop.offload(to: workers) {
         page.objects()
@@ -256,6 +271,7 @@ public final class APIServer {
     guard let caller else { return }
     host.close()
     page?.close()
+    history?.close()
     usage.close()
     agents?.close()
     outside.close()
@@ -266,9 +282,10 @@ public final class APIServer {
     awaitFlush(until: Machine.now() + Bounds.flush)
   }
 
-  /// Waits until the last answers and audit events have reached the kernel, or until `limit`.
+  /// Waits until the last responses, audit events and changes have reached the kernel, or until `limit`.
   private func awaitFlush(until limit: Instant) {
-    guard desk?.connectionCount != 0 || auditLog?.isIdle == false, Machine.now() < limit else {
+    let isWriting = auditLog?.isIdle == false || history?.isIdle == false
+    guard desk?.connectionCount != 0 || isWriting, Machine.now() < limit else {
       onStopped?()
       onStopped = nil
       return

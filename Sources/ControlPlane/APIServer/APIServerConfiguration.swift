@@ -24,6 +24,8 @@ public struct APIServerConfiguration: Sendable {
   public var auditLog: AuditFile?
   /// This answers the paths below `/page`. Without it, they are not found.
   public var page: (any DashboardService)?
+  /// Nil if the cluster history is disabled.
+  public var history: HistoryConfiguration?
 
   public init(core: APICore.Configuration, address: SocketAddress, tls: TLSContext) {
     self.core = core

@@ -136,6 +136,9 @@ extension APICore {
     case .page(let request):
       handOver(id, adding: HeaderFields())
       emit(.page(id, request))
+    case .history(let request):
+      handOver(id, adding: ["cache-control": "no-store"])
+      emit(.history(id, request))
     }
   }
 
@@ -278,6 +281,8 @@ extension APICore {
       lease = held
     }
     var request = commit.transaction.request(eventLease: lease)
+    request.apiUser = Bytes(exchanges[id]?.user?.name ?? "")
+    request.client = exchanges[id]?.clientName ?? Bytes()
     let ticket = pipeline.rebase(&request, of: commit.transaction, in: cache.view)
     call(.txn(request), for: .commit(id, commit, ticket))
   }

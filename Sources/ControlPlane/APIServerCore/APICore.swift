@@ -80,6 +80,8 @@ public struct APICore: Core, Sendable {
     case delegate(RequestID, ExtensionCall)
     /// The request is the shell's from now on, and the page answers it.
     indirect case page(RequestID, DashboardRequest)
+    /// The shell responds to the request from the cluster history.
+    indirect case history(RequestID, HistoryRequest)
     /// `objects()` is to be called on another thread, and answered by `made`.
     case makeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.

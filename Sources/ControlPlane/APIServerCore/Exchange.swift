@@ -99,6 +99,15 @@ public struct Exchange: Sendable {
 }
 
 extension Exchange {
+  /// The client that the cluster history shows: the first word of the User-Agent header. It also
+  /// names who was authenticated, if the user is impersonated.
+  var clientName: Bytes {
+    let agent = (request.fields["user-agent"] ?? Bytes()).prefix(100)
+    let product = agent.prefix(agent.firstOffset { $0 <= 0x20 } ?? agent.count)
+    guard let name = requester?.name, name != user?.name else { return product }
+    return Bytes(joining: [product, Bytes(" (impersonated by \(name))")])
+  }
+
   /// What the shell answered; nil where it was last asked something else, or has not answered.
   func answer(to question: ShellRequest) -> ShellResponse? {
     guard asked == question, case .shell(let answer)? = answer else { return nil }
@@ -138,6 +147,8 @@ public indirect enum Verdict: Sendable {
   case delegate(ExtensionCall)
   /// The exchange is the shell's from now on: the page answers it.
   case page(DashboardRequest)
+  /// The shell responds from the cluster history.
+  case history(HistoryRequest)
 }
 
 /// One Txn on behalf of a request.

@@ -59,6 +59,7 @@ enum RequestHandling {
     if !exchange.isAuthorized {
       try checkTimeout(exchange.info)
       if let verdict = DashboardRequest.verdict(exchange, serving) { return verdict }
+      if let verdict = try HistoryRequest.verdict(exchange, serving) { return verdict }
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
     }
     if let verdict = try ExtensionProxy.verdict(&exchange, serving, random: &context.random) {

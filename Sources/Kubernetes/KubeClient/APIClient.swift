@@ -13,15 +13,21 @@ public import Transport
 public struct APIClient: Sendable {
   let route: APIRoute
   public let loop: EventLoop
+  /// Replaces the default User-Agent, except in watches.
+  public var userAgent: String?
 
   /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
-  public init(kubeconfig path: String, context name: String? = nil, loop: EventLoop)
+  public init(
+    kubeconfig path: String, context name: String? = nil, bodyBytesMax: Int = 16 << 20,
+    loop: EventLoop
+  )
     throws(APIFailure)
   {
     do {
       let text = try Files.read(path)
       route = try APIRoute(
-        KubeconfigContext(name, in: text, folder: Files.folder(of: path)), loop: loop)
+        KubeconfigContext(name, in: text, folder: Files.folder(of: path)),
+        bodyBytesMax: bodyBytesMax, loop: loop)
     } catch {
       throw APIFailure("cannot use kubeconfig \(path): \(error)")
     }
@@ -31,12 +37,12 @@ public struct APIClient: Sendable {
   /// The context names the server and the user's namespace.
   public var context: KubeconfigContext { route.context }
 
-  /// Returns the answer whatever its status is. Its body may have 16 MiB.
+  /// Returns the answer whatever its status is.
   public func send(
     _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
-    let fields = route.fields(contentType: contentType)
+    let fields = route.fields(contentType: contentType, userAgent: userAgent)
     let request = HTTPClient.Request(method, path, fields: fields, body: body)
     let outcome = await withCheckedContinuation { continuation in
       loop.submit {
@@ -108,7 +114,9 @@ public struct APIClient: Sendable {
     }
   }
 
-  private func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
+  /// Sends a body of this content type, and returns the body of a successful response.
+  @discardableResult
+  public func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue
   {
     let answer = try await send(method, path, contentType: type, body: Bytes(body.text()))

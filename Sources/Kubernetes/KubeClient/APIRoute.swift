@@ -15,7 +15,7 @@ final class APIRoute: Sendable {
   /// memory alone.
   private let embedded: FileDescriptor
 
-  init(_ context: KubeconfigContext, loop: EventLoop) throws {
+  init(_ context: KubeconfigContext, bodyBytesMax: Int, loop: EventLoop) throws {
     var texts = ByteBuffer()
     for case .text(let text) in [context.certificate, context.key] {
       texts.write(text)
@@ -26,7 +26,7 @@ final class APIRoute: Sendable {
     // Looking a name up blocks, and must not hold up the loop.
     let workers = SocketHost(context.server.host) == nil ? try WorkerPool(threads: 1) : nil
     let settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
-    http = HTTPClient(loop: loop, settings: settings)
+    http = HTTPClient(loop: loop, settings: settings, bodyBytesMax: bodyBytesMax)
     let endpoint = Endpoint(host: context.server.host, port: context.server.port ?? 443)
     server = HTTPClient.Server(endpoint, named: context.serverName)
     self.context = context
@@ -41,8 +41,12 @@ final class APIRoute: Sendable {
     return http.stream(request, to: server, headTimeout: headTimeout, handler: handler)
   }
 
-  func fields(contentType: String? = nil, adding more: HeaderFields = [:]) -> HeaderFields {
-    var fields: HeaderFields = ["accept": "application/json, */*", "user-agent": "keelson"]
+  func fields(contentType: String? = nil, userAgent: String? = nil, adding more: HeaderFields = [:])
+    -> HeaderFields
+  {
+    var fields: HeaderFields = [
+      "accept": "application/json, */*", "user-agent": Bytes(userAgent ?? "keelson"),
+    ]
     for field in more { fields.append(field) }
     if let token = context.token { fields.append("authorization", Bytes("Bearer \(token)")) }
     if let contentType { fields.append("content-type", Bytes(contentType)) }

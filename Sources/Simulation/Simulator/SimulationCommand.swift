@@ -26,7 +26,7 @@ public struct SimulationCommand: Sendable {
       help: "area to test: store, members (replacing store members), access (store users and "
         + "locks), control-plane (controllers and nodes), workloads (workload controllers), "
         + "pod-life (node agent crashes), lifecycle (joins, removals, CA rotations, upgrades and "
-        + "restores), or all")
+        + "restores), history (recording the cluster history), or all")
     flags.declare("story", .text, help: "run only this test of the workloads scenario: \(stories)")
     flags.declare(
       "undisturbed", .boolean, default: "false",
@@ -107,8 +107,21 @@ public struct SimulationCommand: Sendable {
       if tell(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
     }
     if !lifecycles.isEmpty { summarize(lifecycles) }
+    if scenario.includes(.history) { failed += runHistories(range) }
     say("\(range.count) seeds starting at \(range.first), \(failed) failed")
     return failed == 0 ? 0 : 1
+  }
+
+  /// Returns the number of seeds that fail.
+  private func runHistories(_ range: SeedRange) -> Int {
+    let reports = range.seeds.map(HistorySimulation.run)
+    func sum(_ count: (HistorySimulation.Report) -> Int) -> Int { reports.map(count).reduce(0, +) }
+    say(
+      "history: \(sum(\.crashes)) crashes, \(sum(\.copies)) gaps filled from a peer, "
+        + "\(sum(\.compared)) states compared, \(sum(\.inGaps)) revisions in reported gaps")
+    return zip(range.seeds, reports).count {
+      tell($1.violations, "history", $0, UInt64($1.crashes))
+    }
   }
 
   private func summarize(_ histories: [Simulation.Counters]) {
@@ -206,6 +219,7 @@ private enum Scenario: String, CaseIterable {
   case workloads
   case podLife = "pod-life"
   case lifecycle
+  case history
   case all
 
   func includes(_ other: Scenario) -> Bool { self == .all || self == other }

@@ -346,6 +346,7 @@ final class APIHarnessServer {
     case .proxy(let id, let request): proxied[id] = request
     case .delegate(let id, let call): delegated[id] = call
     case .page(let id, let request): pageRequests[id] = request
+    case .history: Issue.record("the harness has no history")
     case .makeObjects(let page): inbox.append(.made(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)

@@ -10,6 +10,7 @@ enum APIServerOptions {
   private static let allowed = [
     "audit-", "oidc-", "max-", "enable-", "request-timeout", "api-audiences",
     "service-account-issuer", "log-level", "tls-min-version", "tls-cipher-suites",
+    "history-retention", "history-max-size",
   ]
   private static let paths = [
     "audit-policy-file", "audit-log-path", "oidc-ca-file", "oidc-jwks-file",
@@ -33,6 +34,7 @@ enum APIServerOptions {
         throw BadFlag("--log-level: expected debug, info, warn or error")
       }
       _ = try (APIServerFlags(parsed).core(), AccessFlags(parsed).auditFile(), parsed.tlsPolicy())
+      _ = try HistoryFlags(parsed).settings()
     } catch {
       throw BadFlag("--apiserver-flag: \((error as? BadFlag)?.message ?? "\(error)")")
     }

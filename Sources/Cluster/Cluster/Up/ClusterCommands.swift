@@ -213,7 +213,17 @@ struct ClusterCommands {
       "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
       "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
       "--cluster-dir", folder.path,
-    ] + plan.apiServerFlags
+    ] + historyFlags(server) + plan.apiServerFlags
+  }
+
+  private func historyFlags(_ server: ClusterAPIServer) -> [String] {
+    let directory = ["--history-dir", "\(folder.history)/\(server.name)"]
+    let peers = plan.apiEndpoints(from: .loopback).filter {
+      $0 != IPEndpoint(.loopback, port: server.port)
+    }
+    guard !peers.isEmpty else { return directory }
+    return directory + ["--history-peers", peers.map(\.description).joined(separator: ",")]
+      + apiCredentials(of: "api/kubernetes-admin")
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
@@ -244,8 +254,12 @@ struct ClusterCommands {
   }
 
   private func apiAccess(as leaf: String) -> [String] {
+    ["--master", apiServers(at: .loopback)] + apiCredentials(of: leaf)
+  }
+
+  private func apiCredentials(of leaf: String) -> [String] {
     [
-      "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
+      "--api-cacert", trusted(.api),
       "--api-cert", folder.certificate(leaf), "--api-key", folder.key(leaf),
     ]
   }

@@ -53,13 +53,13 @@ enum ClusterRoles {
 
   /// Everything that users may see and want, as RBAC allows each of them, the addresses that
   /// Services are given, and which components are alive. The page keeps its sessions, and reads the
-  /// nodes' keys for `why`.
+  /// nodes' keys for `why`. The history has its encryption key and its purges.
   private static let apiServer = role(
     "apiserver",
     [
       prefix("/registry/", .readWrite), prefix("/allocations/", .readWrite),
       prefix("/election/", .read), prefix("/page/", .readWrite), prefix("/nodes/", .read),
-      prefix("/network/policy/", .read),
+      prefix("/network/policy/", .read), prefix("/history/", .readWrite),
     ])
 
   private enum Access: String {

@@ -12,6 +12,7 @@ import NodeAgent
 ///     pki/                     a CA for each door, and the certificates that they signed
 ///     store/<member>/          data of the members
 ///     nodes/<node>/            the agents' pods, and the manifests of static ones
+///     history/<API server>/    the cluster history
 ///     images/                  the images of all nodes
 ///     registries.yaml          mirrors and credentials of registries, if the user writes it
 ///     addons/<name>/           the settings and the data of an add-on
@@ -48,6 +49,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var clientFile: String { path + "/client.json" }
   public var kubeconfig: String { path + "/kubeconfig" }
   public var images: String { path + "/images" }
+  public var history: String { path + "/history" }
   public var addOns: String { path + "/addons" }
   public var registriesFile: String { path + "/registries.yaml" }
   public var schedulerFile: String { path + Self.schedulerFileName }
@@ -99,7 +101,8 @@ public struct ClusterDirectory: Hashable, Sendable {
   public func foreignPaths() throws(Errno) -> [String] {
     let own = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
-      serversFile, resetMarker, previous, addOns, logs, run, path + "/store", path + "/nodes",
+      serversFile, resetMarker, previous, addOns, history, logs, run, path + "/store",
+      path + "/nodes",
     ]
     return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
       !own.contains { entry == $0 || entry == $0 + ".new" }

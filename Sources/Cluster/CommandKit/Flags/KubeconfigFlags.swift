@@ -18,10 +18,11 @@ extension FlagSet {
 
 extension FlagValues {
   /// Makes the client that the flags of `declareAPIAccess` ask for.
-  public func apiClient(loop: EventLoop) throws -> APIClient {
+  public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     let context = text("context")
     return try APIClient(
-      kubeconfig: kubeconfigPath(), context: context.isEmpty ? nil : context, loop: loop)
+      kubeconfig: kubeconfigPath(), context: context.isEmpty ? nil : context,
+      bodyBytesMax: bodyBytesMax, loop: loop)
   }
 
   public func kubeconfigPath() throws -> String {

@@ -90,7 +90,7 @@ public struct ObjectAccess: Sendable {
 
   /// As the registry decides in this cluster: pods run as accounts that are there, where somebody
   /// makes accounts.
-  func clusterRegistry() async throws -> ObjectRegistry {
+  public func clusterRegistry() async throws -> ObjectRegistry {
     let accounts = Collection.objects(.serviceAccount).prefix
     let first = RangeRequest(
       key: accounts, rangeEnd: Self.end(ofPrefix: accounts), limit: 1, keysOnly: true)
@@ -116,9 +116,17 @@ public struct ObjectAccess: Sendable {
   ) async throws -> (objects: [StoredObject], revision: Int64) {
     let prefix =
       namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
+    return try await list(prefix, skipsUnreadable: skipsUnreadable)
+  }
+
+  /// Returns the objects under a prefix at a revision, by default the current one.
+  public func list(_ prefix: Bytes, at revision: Int64 = 0, skipsUnreadable: Bool) async throws
+    -> (objects: [StoredObject], revision: Int64)
+  {
     let end = Self.end(ofPrefix: prefix)
     var objects: [StoredObject] = []
-    var request = RangeRequest(key: prefix, rangeEnd: end, limit: Self.pageObjects)
+    var request = RangeRequest(
+      key: prefix, rangeEnd: end, limit: Self.pageObjects, revision: revision)
     while true {
       let page = try await client.range(request)
       if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
@@ -157,7 +165,9 @@ public struct ObjectAccess: Sendable {
   /// Whether the store has taken it: false where something that it compares is no longer so. Events
   /// that a Txn records stay without a lease: an administrator's commands record none.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
-    try await client.txn(transaction.request(eventLease: 0)).succeeded
+    var request = transaction.request(eventLease: 0)
+    request.client = "keelson"
+    return try await client.txn(request).succeeded
   }
 
   /// Deletes the key if it cannot be decoded. Returns whether it did.

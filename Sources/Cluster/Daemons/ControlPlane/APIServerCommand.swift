@@ -48,6 +48,7 @@ extension FlagSet {
       help: "data directory of the cluster, from which the built-in dashboard reads the "
         + "certificates and the scheduler configuration (scheduler.yaml)")
     AccessFlags.declare(in: &flags)
+    HistoryFlags.declare(in: &flags)
     flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
     return flags
@@ -136,6 +137,7 @@ public struct APIServerFlags {
       try context(.client(own, trustedFile: own.certificateFile))
     }
     configuration.auditLog = try AccessFlags(values).auditFile()
+    configuration.history = try HistoryFlags(values).configuration()
     return configuration
   }
 

@@ -100,7 +100,7 @@ extension Verdict {
   var givesSeatBack: Bool {
     switch self {
     case .ask(.call), .ask(.usage), .ask(.callAgents), .linger, .watch, .forward, .proxy, .delegate,
-      .page, .awaitKeys:
+      .page, .history, .awaitKeys:
       true
     case .respond, .refresh, .wait, .commit, .read, .ask, .list, .select: false
     }

@@ -1,5 +1,6 @@
 public import Base
 public import HTTP
+public import JSON
 
 /// Numbers the requests of one API server's life.
 public struct RequestID: Hashable, Comparable, Sendable {
@@ -72,5 +73,11 @@ public struct APIResponse: Hashable, Sendable {
     self.status = status
     self.fields = fields
     self.body = body
+  }
+}
+
+extension APIResponse {
+  public init(json: JSONValue) {
+    self.init(.ok, ["content-type": "application/json"], body: Bytes(json.text()))
   }
 }

@@ -1,3 +1,5 @@
+public import Objects
+
 /// One thing that somebody wants to do, as RBAC judges it (apiserver authorizer.Attributes).
 public struct AccessAttributes: Equatable, Sendable {
   /// `get`, `list`, `impersonate`, ...; of a path without resource, the method in lower case.
@@ -49,5 +51,14 @@ public struct AccessAttributes: Equatable, Sendable {
     case .resource(let resource): resource.namespace
     case .path: ""
     }
+  }
+}
+
+extension AccessAttributes {
+  /// Describes a verb on objects of a kind. A nil namespace stands for the whole cluster.
+  public init(_ verb: String, _ kind: Kind, in namespace: String?, name: String = "") {
+    let resource = AccessAttributes.Resource(
+      group: kind.group, plural: kind.plural, namespace: namespace ?? "", name: name)
+    self.init(verb: verb, .resource(resource))
   }
 }

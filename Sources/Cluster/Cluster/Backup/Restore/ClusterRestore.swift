@@ -162,14 +162,8 @@ struct ClusterRestore {
 
   private func confirm() throws {
     let effect =
-      "the restore stops the pods on this host, and undoes all changes to the cluster in "
+      "stops the pods on this host, and undoes all changes to the cluster in "
       + "\(directory.path) since \(archive.manifest.created.rfc3339)"
-    guard StandardStream.input.isTerminal else {
-      throw CommandError("confirmation required: \(effect)", advice: "to continue, use --yes")
-    }
-    say("Warning: \(effect).\nContinue? [y/N] ", terminator: "")
-    guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-      throw CommandError("the restore was canceled; nothing was changed")
-    }
+    try CommandKit.confirm("the restore", which: effect)
   }
 }

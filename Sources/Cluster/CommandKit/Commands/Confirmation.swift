@@ -1,0 +1,15 @@
+import Base
+import Linux
+
+/// Asks on the terminal whether to continue, and throws unless the user agrees. The arguments form
+/// a sentence, such as "the restore" and "stops the pods".
+public func confirm(_ operation: String, which effect: String) throws {
+  guard StandardStream.input.isTerminal else {
+    throw CommandError(
+      "confirmation required: \(operation) \(effect)", advice: "to continue, use --yes")
+  }
+  write(Bytes("Warning: \(operation) \(effect).\nContinue? [y/N] "), to: .error)
+  guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+    throw CommandError("\(operation) was canceled; nothing was changed")
+  }
+}

@@ -1,0 +1,169 @@
+import APIServerCore
+import Base
+import ClusterHistory
+import EtcdAPI
+import EventLoop
+import HTTP
+import Linux
+import StoreClient
+import Transport
+
+/// Runs the history of an API server: it collects events on the loop, and steps a `HistoryWorker`
+/// with them on another thread. Every method is for the loop's thread.
+final class HistoryService {
+  /// Changes are collected for this long, because each step syncs files.
+  private static let batchDelay = Duration.milliseconds(500)
+  private static let batchBytes = 2 << 20
+  private static let pendingBytesMax = 64 << 20
+  private static let requestsMax = 64
+
+  private let configuration: HistoryConfiguration
+  private let store: StoreCaller
+  private let desk: RequestDesk
+  private let loop: EventLoop
+  private let logger: Logger
+  private let thread: WorkerPool
+  private let peers: HTTPClient?
+  private let (failing, size): (Gauge, Gauge)
+  private var worker: HistoryWorker?
+  private var openFailure: String?
+  private var pending: [HistoryRecorder.Event] = []
+  private var pendingBytes = 0
+  /// The watch of `/registry/`, unless its events are being dropped.
+  private var watch: (id: StoreWatchID, isDropped: Bool)?
+  /// For each request without a response, whether its client still waits.
+  private var requests: [RequestID: Bool] = [:]
+  private var due: Instant?
+  private var isStepping = false
+  private var isClosed = false
+
+  init(
+    _ configuration: HistoryConfiguration, store: StoreCaller, desk: RequestDesk,
+    metrics: MetricsRegistry, loop: EventLoop, logger: Logger
+  ) throws(Errno) {
+    (self.configuration, self.store, self.desk) = (configuration, store, desk)
+    (self.loop, self.logger) = (loop, logger)
+    thread = try WorkerPool(threads: 1)
+    peers = configuration.peers.map {
+      HTTPClient(loop: loop, settings: $0.settings, bodyBytesMax: 1 << 30)
+    }
+    failing = metrics.gauge(
+      "keelson_history_failing", help: "1 if the cluster history cannot be recorded, otherwise 0.")
+    size = metrics.gauge("keelson_history_bytes", help: "Size of the cluster history on disk.")
+    schedule(after: .zero)
+  }
+
+  /// Whether everything that was received has been written.
+  var isIdle: Bool { worker == nil || !isStepping && pending.isEmpty }
+
+  /// Returns false for an event that is the API server's own.
+  func take(_ event: StoreEvent) -> Bool {
+    switch event {
+    case .delivered(let id, .events(_, let changes)) where id == watch?.id:
+      guard watch?.isDropped == false else { return true }
+      let isFull = pendingBytes > Self.pendingBytesMax
+      watch?.isDropped = isFull
+      pendingBytes += changes.reduce(0) { $0 + ($1.kv?.value.count ?? 0) + 256 }
+      let isUrgent = !requests.isEmpty || pendingBytes > Self.batchBytes
+      add(isFull ? .overflowed : .store(event), after: isUrgent ? .zero : Self.batchDelay)
+    case .delivered(let id, _):
+      guard id.number >= HistoryRecorder.firstNumber else { return false }
+      add(.store(event))
+    case .answered(let id, _):
+      guard id.number >= HistoryRecorder.firstNumber else { return false }
+      add(.store(event))
+    }
+    return true
+  }
+
+  func open(_ id: RequestID, _ request: HistoryRequest) {
+    if let openFailure { return desk.respond(id, HistoryRequest.unavailable(openFailure).response) }
+    guard requests.count < Self.requestsMax else {
+      let status = APIStatus(429, "TooManyRequests", "too many history requests; try again later")
+      return desk.respond(id, status.response)
+    }
+    requests[id] = true
+    add(.request(id, request))
+  }
+
+  func clientLeft(_ id: RequestID) {
+    if requests[id] != nil { requests[id] = false }
+  }
+
+  /// Asks for the store's revision, so that the next process continues from a recent one.
+  func prepareToStop() {
+    if let watch { store.perform(.requestProgress(watch.id)) }
+  }
+
+  /// Writes what is pending, and performs no more effects.
+  func close() {
+    isClosed = true
+    peers?.close()
+    schedule(after: .zero)
+  }
+
+  // MARK: - Steps
+
+  private func add(_ event: HistoryRecorder.Event, after delay: Duration = .zero) {
+    pending.append(event)
+    schedule(after: delay)
+  }
+
+  private func schedule(after delay: Duration) {
+    let time = Machine.now() + delay
+    if let due, due <= time { return }
+    due = time
+    loop.schedule(after: delay) { [weak self] in if self?.due == time { self?.step() } }
+  }
+
+  private func step() {
+    guard !isStepping else { return }
+    due = nil
+    guard let worker = worker ?? openWorker() else { return schedule(after: .milliseconds(200)) }
+    let events = exchange(&pending, with: [])
+    (isStepping, pendingBytes) = (true, 0)
+    loop.offload(to: thread) {
+      worker.step(events)
+    } completion: { [self] outcome in
+      isStepping = false
+      failing.set(outcome.failure == nil ? 0 : 1)
+      size.set(outcome.bytesUsed)
+      if !isClosed { outcome.effects.forEach(perform) }
+      // A timer may have fired during the step.
+      let delay = due.take().map { max(.zero, $0 - Machine.now()) }
+      schedule(after: min(delay ?? outcome.interval, outcome.interval))
+    }
+  }
+
+  private func openWorker() -> HistoryWorker? {
+    do {
+      worker = try HistoryWorker.open(configuration, loop: loop)
+      openFailure = nil
+    } catch {
+      let reason = "\(configuration.directory): \(error)"
+      if openFailure == nil {
+        logger.warn("cannot record the history; retrying", ["reason": reason])
+      }
+      openFailure = reason
+    }
+    failing.set(worker == nil ? 1 : 0)
+    return worker
+  }
+
+  private func perform(_ effect: HistoryRecorder.Effect) {
+    switch effect {
+    case .store(let effect):
+      if case .watch(let id, let request) = effect, request.withOrigin { watch = (id, false) }
+      store.perform(effect)
+    case .respond(let id, let response):
+      if requests.removeValue(forKey: id) == true { desk.respond(id, response) }
+    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .fetch(let peer, let target):
+      guard let endpoint = configuration.peers?.endpoints[peer] else { return }
+      peers?.send(HTTPClient.Request("GET", target), to: .init(endpoint), timeout: .seconds(30)) {
+        [weak self] outcome in
+        self?.add(.fetched((try? outcome.get()).flatMap { $0.status == .ok ? $0.body : nil }))
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import Base
+import ClusterHistory
+import Crypto
+import EventLoop
+import Linux
+import Synchronization
+
+/// A `HistoryRecorder` with its locked directory. `step` blocks, and is for a worker thread.
+final class HistoryWorker: Sendable {
+  struct Outcome: Sendable {
+    let effects: [HistoryRecorder.Effect]
+    let interval: Duration
+    let failure: String?
+    let bytesUsed: Int
+  }
+
+  private let lock: FileDescriptor
+  private let recorder: Mutex<HistoryRecorder>
+
+  /// Returns nil while another process has the directory, as the previous API server does during a
+  /// takeover.
+  static func open(_ configuration: HistoryConfiguration, loop: EventLoop) throws(Errno)
+    -> HistoryWorker?
+  {
+    try Files.makeFolders(configuration.directory)
+    let lock = try Files.open(configuration.directory, [.read, .folder])
+    guard try lock.tryLock() else { return nil }
+    var settings = configuration.settings
+    // The store usually needs the same disk.
+    let share = Int(clamping: try Files.space(configuration.directory).totalBytes / 10)
+    settings.bytesMax = min(settings.bytesMax, max(share, 1 << 20))
+    // Only its blocking calls are used, which need no thread.
+    let disk = try DiskThread(root: configuration.directory, loop: loop) { _, _ in }
+    disk.close()
+    return HistoryWorker(settings, disk: disk, lock: lock)
+  }
+
+  private init(_ settings: HistorySettings, disk: DiskThread, lock: consuming FileDescriptor) {
+    self.lock = lock
+    let secret = Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)))
+    recorder = Mutex(
+      HistoryRecorder(
+        settings, disk: disk, secret: secret, entropy: Machine.randomWord(), at: Self.now
+      ) { Hex.decode($0.text).flatMap(SymmetricKey.init) })
+  }
+
+  func step(_ events: [HistoryRecorder.Event]) -> Outcome {
+    recorder.withLock {
+      Outcome(
+        effects: $0.step(events, at: Self.now), interval: $0.stepInterval, failure: $0.failure,
+        bytesUsed: $0.bytesUsed)
+    }
+  }
+
+  private static var now: Moment { Moment(instant: Machine.now(), wall: Machine.wallTime()) }
+}

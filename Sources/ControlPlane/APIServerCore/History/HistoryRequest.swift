@@ -1,0 +1,70 @@
+import Base
+public import ReconcilerKit
+public import Registry
+
+/// A request for the cluster history, which the core hands to the shell once it knows the user.
+///
+/// It is not authorized yet, because the permissions are those of the objects in the response.
+public struct HistoryRequest: Sendable {
+  /// The last part of the path.
+  public enum Route: String, Sendable {
+    case changes, objects, diff, blame, undo, purge
+    /// The stored records, for other API servers.
+    case records
+  }
+
+  public static let root = "/apis/history.keelson.dev/v1"
+
+  public let route: Route
+  public let user: String
+  /// Every API object at `revision`, which includes all writes from before the request.
+  public let view: ClusterView
+  public let revision: Int64
+  /// Whether RBAC lets the user do this.
+  public let allows: @Sendable (AccessAttributes) -> Bool
+  private let target: RequestTarget
+
+  /// Returns nil for a path that is not a route.
+  public init?(
+    _ target: RequestTarget, user: String, view: ClusterView, revision: Int64,
+    allows: @escaping @Sendable (AccessAttributes) -> Bool
+  ) {
+    guard let route = target.path.removingPrefix(Self.root + "/").flatMap(Route.init) else {
+      return nil
+    }
+    (self.route, self.target, self.user) = (route, target, user)
+    (self.view, self.revision, self.allows) = (view, revision, allows)
+  }
+
+  /// A query parameter; nil if it is absent or empty.
+  public subscript(parameter: String) -> String? {
+    target[parameter].flatMap { $0.isEmpty ? nil : $0 }
+  }
+
+  /// Throws 403 unless RBAC lets the user do this.
+  public func check(_ attributes: AccessAttributes) throws(APIStatus) {
+    if !allows(attributes) { throw Authorization.forbidden(UserInfo(name: user), attributes) }
+  }
+
+  public static func unavailable(_ reason: String) -> APIStatus {
+    APIStatus(503, "ServiceUnavailable", "the history is not available: \(reason)")
+  }
+
+  /// Returns nil for any other request.
+  static func verdict(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) -> Verdict? {
+    guard exchange.info.resource?.group == "history.keelson.dev", let user = exchange.user else {
+      return nil
+    }
+    let request = HistoryRequest(
+      exchange.info.target, user: user.name, view: serving.view, revision: serving.revision
+    ) { [access = serving.access] in user.isMaster || access.reason(user, may: $0) != nil }
+    guard let request else { return nil }
+    guard user != .anonymous, request.route != .records || user.isMaster else {
+      throw Authorization.forbidden(user, Authorization.attributes(of: exchange.info))
+    }
+    guard exchange.info.verb == (request.route == .purge ? .create : .list) else {
+      throw .methodNotAllowed
+    }
+    return exchange.isFresh ? .history(request) : .refresh
+  }
+}

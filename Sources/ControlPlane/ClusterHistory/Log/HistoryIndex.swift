@@ -1,0 +1,147 @@
+import Base
+import EtcdAPI
+
+/// The metadata of all records, in memory: in revision order, and linked for each object.
+struct HistoryIndex {
+  struct Location {
+    var segment: UInt32
+    var offset: UInt32
+    let length: UInt32
+  }
+
+  struct Entry {
+    let revision: Int64
+    let time: WallTime
+    var location: Location
+    /// The position of the entry in `entries`, and that of its object in `objects`.
+    fileprivate(set) var position: Int32 = 0
+    fileprivate(set) var object: Int32 = 0
+    fileprivate var previous: Int32 = -1
+    fileprivate var origin: Int32 = 0
+    let operation: HistoryRecord.Operation
+    let isObserved: Bool
+  }
+
+  struct Object {
+    let key: Bytes
+    fileprivate var last: Int32 = -1
+    fileprivate var digest: Int?
+  }
+
+  private(set) var entries: [Entry] = []
+  private(set) var objects: [Object] = []
+  private var origins: [(encoded: Bytes, decoded: WriteOrigin)] = []
+  private var objectNumbers: [Bytes: Int32] = [:]
+  private var originNumbers: [Bytes: Int32] = [:]
+
+  // MARK: - Reading
+
+  func key(of entry: Entry) -> Bytes { objects[Int(entry.object)].key }
+  func origin(of entry: Entry) -> WriteOrigin { origins[Int(entry.origin)].decoded }
+  func previous(_ entry: Entry) -> Entry? { self[entry.previous] }
+
+  /// Returns an object's last entry up to a revision.
+  func entry(of object: Object, at revision: Int64 = .max) -> Entry? {
+    var found = self[object.last]
+    while let later = found, later.revision > revision { found = previous(later) }
+    return found
+  }
+
+  func entry(of key: Bytes, at revision: Int64 = .max) -> Entry? {
+    objectNumbers[key].flatMap { entry(of: objects[Int($0)], at: revision) }
+  }
+
+  /// Returns an entry and the earlier ones of its object, newest first.
+  func versions(from entry: Entry?) -> some Sequence<Entry> {
+    sequence(state: entry) { next in exchange(&next, with: next.flatMap(previous)) }
+  }
+
+  func entries(after start: Int64, through end: Int64) -> ArraySlice<Entry> {
+    entries[count(through: min(start, end))..<count(through: end)]
+  }
+
+  /// Returns the revision of the last change up to a time; 0 if there is none.
+  func revision(at time: WallTime) -> Int64 {
+    entries.last { $0.time <= time && !$0.isObserved }?.revision ?? 0
+  }
+
+  /// A cache of `DeclaredContent.digest` for the last version of the entry's object.
+  subscript(digestOf entry: Entry) -> Int? {
+    get { objects[Int(entry.object)].digest }
+    set { objects[Int(entry.object)].digest = newValue }
+  }
+
+  private subscript(position: Int32) -> Entry? { position < 0 ? nil : entries[Int(position)] }
+
+  private func count(through revision: Int64) -> Int {
+    var (low, high) = (0, entries.count)
+    while low < high {
+      let middle = (low + high) / 2
+      if entries[middle].revision <= revision { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+
+  // MARK: - Writing
+
+  /// Adds a record. After one that is older than the last, call `sort` before reading.
+  mutating func append(_ record: HistoryRecord, at location: Location, digest: Int? = nil) {
+    let entry = Entry(
+      revision: record.revision, time: record.time, location: location,
+      operation: record.operation, isObserved: record.isObserved)
+    append(entry, key: record.key, origin: record.origin, digest: digest)
+  }
+
+  mutating func move(_ position: Int32, to segment: UInt32, offset: Int) {
+    entries[Int(position)].location.segment = segment
+    entries[Int(position)].location.offset = UInt32(offset)
+  }
+
+  /// Restores the revision order, and drops the records that were added twice.
+  mutating func sort() {
+    func order(_ entry: Entry) -> (Int64, Int) { (entry.revision, entry.isObserved ? 1 : 0) }
+    if zip(entries, entries.dropFirst()).contains(where: { order($1) < order($0) }) {
+      rebuild(from: entries.sorted { order($0) < order($1) })
+    }
+    remove(
+      entries.compactMap { entry in previous(entry).flatMap { order($0) == order(entry) ? $0 : nil }
+      })
+  }
+
+  mutating func remove(_ removed: [Entry]) {
+    guard !removed.isEmpty else { return }
+    var isKept = [Bool](repeating: true, count: entries.count)
+    for entry in removed { isKept[Int(entry.position)] = false }
+    rebuild(from: entries.lazy.filter { isKept[Int($0.position)] })
+  }
+
+  private mutating func rebuild(from kept: some Sequence<Entry>) {
+    var rebuilt = HistoryIndex()
+    rebuilt.entries.reserveCapacity(entries.count)
+    for entry in kept {
+      rebuilt.append(entry, key: key(of: entry), origin: origins[Int(entry.origin)].encoded)
+    }
+    self = rebuilt
+  }
+
+  /// New keys and origins are copied, because they are slices of large buffers.
+  private mutating func append(_ new: Entry, key: Bytes, origin: Bytes, digest: Int? = nil) {
+    var entry = new
+    entry.position = Int32(entries.count)
+    entry.object = objectNumbers[key] ?? Int32(objects.count)
+    if entry.object == objects.count {
+      let copy = Bytes(key.array)
+      objects.append(Object(key: copy))
+      objectNumbers[copy] = entry.object
+    }
+    entry.origin = originNumbers[origin] ?? Int32(origins.count)
+    if entry.origin == origins.count {
+      let copy = Bytes(origin.array)
+      origins.append((copy, WriteOrigin(decoding: copy)))
+      originNumbers[copy] = entry.origin
+    }
+    entry.previous = exchange(&objects[Int(entry.object)].last, with: entry.position)
+    self[digestOf: entry] = digest
+    entries.append(entry)
+  }
+}

@@ -1,0 +1,75 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+
+/// The list of changes, for `keelson history`.
+extension HistoryReader {
+  private static let pageBytesMax = 8 << 20
+
+  /// Returns the newest changes, newest first. If there are more, `next` is the value of `until`
+  /// for the next page.
+  func changes() throws -> JSONValue {
+    let (since, until) = (try revision("since") ?? 0, try revision("until") ?? request.revision)
+    let limit = min(max(try number("limit") ?? 100, 1), 10_000)
+    let (user, includesControllers) = (
+      request["user"].map { Bytes($0) }, request["controllers"] != "false"
+    )
+    var candidates = AnySequence(index.entries(after: since, through: until).reversed())
+    if named != nil { candidates = AnySequence(index.versions(from: try namedObject().last)) }
+    var items: [JSONValue] = []
+    var (oldest, next): (Int64, Int64?) = (until, nil)
+    for entry in candidates where entry.revision <= until {
+      guard entry.revision > since else { break }
+      let origin = index.origin(of: entry)
+      guard user ?? origin.user == origin.user, includesControllers || !origin.isController,
+        isChange(entry), isSelected(entry), mayRead(entry), let key = key(of: entry)
+      else { continue }
+      if items.count >= limit || bytesRead > Self.pageBytesMax, entry.revision < oldest {
+        next = oldest - 1
+        break
+      }
+      oldest = entry.revision
+      items.append(try item(entry, of: key))
+    }
+    return [
+      "items": .array(items), "next": next.map(JSONValue.number) ?? .null,
+      "gaps": .array(gaps(after: next ?? since, through: until).map(\.json)),
+      "warnings": .strings(purgeWarnings(after: since)),
+    ]
+  }
+
+  private func item(_ entry: Entry, of key: ObjectKey) throws -> JSONValue {
+    var json = identity(of: key)
+    attribute(&json, to: entry)
+    let previous = replaced(by: entry)
+    var (action, fields) = ("updated", [FieldChange]())
+    switch (previous?.operation, entry.operation) {
+    case (_, .create): action = "created"
+    case (nil, .update): action = entry.isObserved ? "created" : "updated"
+    case (.terminate, .remove): action = "removed"
+    case (.terminate, .terminate), (.some, .update):
+      let (old, new) = (try previous.map(stored) ?? JSONObject(), try stored(entry))
+      fields = FieldChange.all(from: DeclaredContent.of(old), to: DeclaredContent.of(new))
+      if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.folder)) {
+        action = "finished"
+      }
+    case (_, .terminate), (_, .remove): action = "deleted"
+    }
+    json["action"] = .string(action)
+    json["fields"] = .array(fields.map { $0.json(of: key.kind) })
+    return .object(json)
+  }
+
+  /// Names the selected objects whose versions after a revision are missing because of a purge.
+  func purgeWarnings(after revision: Int64) -> [String] {
+    purges.values.sorted { $0.revision < $1.revision }.compactMap { purge in
+      guard purge.revision > revision,
+        let kept = index.entry(of: purge.key, at: log.limit(of: purge)),
+        isSelected(kept), mayRead(kept), let key = key(of: kept)
+      else { return nil }
+      return "\(title(of: key)): \(purge.message)"
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import APIServerCore
+import Base
+import JSON
+import Objects
+
+/// Earlier states, for `keelson get --at`, `keelson diff` and `keelson blame`.
+extension HistoryReader {
+  /// Returns the selected objects at a point, without their status.
+  func objects() throws -> JSONValue {
+    guard let kind else { throw APIStatus.badRequest("specify a resource type") }
+    let revision = try knownRevision("at") ?? request.revision
+    var entries: [Entry] = []
+    if let named {
+      guard let entry = version(of: StoreKey.object(named).bytes, at: revision) else {
+        _ = try namedObject()
+        if let purge = purgeWarnings(after: revision).first {
+          throw APIStatus(410, "Expired", purge)
+        }
+        throw APIStatus(
+          404, "NotFound", "\(title(of: named)) did not exist at revision \(revision)")
+      }
+      entries = [entry]
+    } else {
+      let prefix = Bytes("/registry/\(kind.folder)/" + (namespace.map { $0 + "/" } ?? ""))
+      entries = index.objects.lazy.map(\.key).filter { $0.hasPrefix(prefix) }.sorted()
+        .compactMap { version(of: $0, at: revision) }
+    }
+    let items = try entries.map { entry -> JSONValue in
+      var json = key(of: entry).map(identity) ?? JSONObject()
+      attribute(&json, to: entry)
+      json["content"] = .object(try declared(entry))
+      return .object(json)
+    }
+    var warnings = named == nil ? purgeWarnings(after: revision) : []
+    if named == nil, [.pod, .endpoints, .endpointSlice].contains(kind) {
+      warnings.append("\(kind.plural) that a controller manages are not recorded")
+    }
+    return ["revision": .number(revision), "items": .array(items), "warnings": .strings(warnings)]
+  }
+
+  /// Returns the differences between the states at two points.
+  func diff() throws -> JSONValue {
+    guard let from = try knownRevision("from") else { throw APIStatus.badRequest("specify from") }
+    let to = try knownRevision("to") ?? request.revision
+    if named != nil { _ = try namedObject() }
+    var changed: [Bytes: ObjectKey] = [:]
+    for entry in index.entries(after: min(from, to), through: max(from, to)) where isSelected(entry)
+    {
+      changed[index.key(of: entry)] = key(of: entry)
+    }
+    let items = try changed.sorted { $0.key < $1.key }.compactMap { bytes, key -> JSONValue? in
+      // The earlier state of a purged object is unknown.
+      if purges[bytes].map(log.limit) ?? 0 > min(from, to) { return nil }
+      let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
+      let fields = FieldChange.all(from: try old.map(declared), to: try new.map(declared))
+      guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
+      var json = identity(of: key)
+      json["action"] = old == nil ? "created" : new == nil ? "deleted" : "updated"
+      json["fields"] = .array(fields.map { $0.json(of: key.kind) })
+      return .object(json)
+    }
+    return [
+      "from": .number(from), "to": .number(to), "items": .array(items),
+      "warnings": .strings(purgeWarnings(after: min(from, to))),
+    ]
+  }
+
+  /// Returns each field of the named object with the last change that set it.
+  func blame() throws -> JSONValue {
+    let (key, last) = try namedObject()
+    guard last.operation != .remove else {
+      throw APIStatus(404, "NotFound", "\(title(of: key)) was deleted; see its history instead")
+    }
+    func leaves(_ entry: Entry) throws -> [FieldChange] {
+      FieldChange.all(from: nil, to: try declared(entry))
+    }
+    let fields = try leaves(last)
+    var (unresolved, authors, entry) = (Set(fields), [FieldChange: Entry](), last)
+    while !unresolved.isEmpty, let previous = replaced(by: entry) {
+      for field in unresolved.subtracting(try leaves(previous)) {
+        authors[field] = entry
+        unresolved.remove(field)
+      }
+      entry = previous
+    }
+    let items = fields.map { field -> JSONValue in
+      var json = JSONObject()
+      (json["path"], json["value"]) = (.string(field.path), field.json(of: key.kind)["to"])
+      // The oldest version that is left did not necessarily set its fields.
+      if let author = authors[field] ?? (entry.operation == .create ? entry : nil) {
+        attribute(&json, to: author)
+      }
+      return .object(json)
+    }
+    let missing = gaps(after: entry.revision - 1, through: request.revision).map(\.message)
+    return ["items": .array(items), "warnings": .strings(missing + purgeWarnings(after: 0))]
+  }
+
+  private func version(of key: Bytes, at revision: Int64) -> Entry? {
+    index.entry(of: key, at: revision).flatMap { $0.operation != .remove && mayRead($0) ? $0 : nil }
+  }
+}

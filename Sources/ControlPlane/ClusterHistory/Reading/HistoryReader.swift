@@ -1,0 +1,193 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+
+/// The history as one request sees it: the selected objects, as far as the user may read them.
+final class HistoryReader {
+  typealias Entry = HistoryIndex.Entry
+
+  let request: HistoryRequest
+  let log: HistoryLog
+  let purges: [Bytes: Purge]
+  let now: WallTime
+  /// The parameters `resource` and `namespace`; nil selects all.
+  let kind: Kind?
+  let namespace: String?
+  /// The only selected object, if the request has a `name`.
+  let named: ObjectKey?
+  private var firstReadable: [ObjectKey: Int64] = [:]
+  private var objectKeys: [Int32: ObjectKey?] = [:]
+  private(set) var bytesRead = 0
+
+  /// A response is built in memory, so a request that needs more is refused.
+  private static let responseBytesMax = 64 << 20
+
+  init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: Purge], now: WallTime) throws
+  {
+    (self.request, self.log, self.purges, self.now) = (request, log, purges, now)
+    let kind = try request["resource"].map { try Self.kind(named: $0, request, log.index) }
+    let namespace = kind?.isNamespaced == false ? nil : request["namespace"]
+    (self.kind, self.namespace) = (kind, namespace)
+    named = try request["name"].map { name in
+      guard let kind else { throw APIStatus.badRequest("a name requires a resource type") }
+      return ObjectKey(kind, namespace: kind.isNamespaced ? namespace ?? "default" : "", name: name)
+    }
+    guard ![namespace, named?.name].contains(where: { $0?.contains(byte: "/") == true }) else {
+      throw APIStatus.badRequest("a name or namespace must not contain a slash")
+    }
+    if let named {
+      try request.check(Self.access("get", named))
+    } else if let kind, namespace != nil || !kind.isNamespaced || request.route == .objects {
+      try request.check(AccessAttributes("list", kind, in: namespace))
+    }
+  }
+
+  /// A kind whose definition was deleted is found as `PLURAL.GROUP`.
+  private static func kind(named text: String, _ request: HistoryRequest, _ index: HistoryIndex)
+    throws -> Kind
+  {
+    if let kind = request.view.types.table.resource(named: text)?.keptKind {
+      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.folder)) else { return kind }
+      throw APIStatus.badRequest(
+        "\(kind.plural) have no history, because users do not declare them")
+    }
+    if let (plural, group) = text.split(atFirst: "."),
+      case let prefix = Bytes("/registry/\(group)/\(plural)/"),
+      let sample = index.objects.first(where: { $0.key.hasPrefix(prefix) }),
+      case .object(let key)? = StoreKey(sample.key)
+    {
+      return key.kind
+    }
+    throw APIStatus.badRequest("the server doesn't have a resource type \(GoText.quoted(text))")
+  }
+
+  var index: HistoryIndex { log.index }
+
+  // MARK: - Selection and permissions
+
+  /// Returns nil for a key that is not that of an object.
+  func key(of entry: Entry) -> ObjectKey? {
+    if let known = objectKeys[entry.object] { return known }
+    let key: ObjectKey? =
+      if case .object(let key)? = StoreKey(index.key(of: entry)) { key } else { nil }
+    objectKeys[entry.object] = key
+    return key
+  }
+
+  /// A namespace selects its Namespace object too.
+  func isSelected(_ entry: Entry) -> Bool {
+    guard let key = key(of: entry) else { return false }
+    if let named { return key == named }
+    return kind ?? key.kind == key.kind && namespace ?? key.scope == key.scope
+  }
+
+  func mayRead(_ entry: Entry) -> Bool {
+    guard let key = key(of: entry) else { return false }
+    let isByName = key == named || key.kind == .namespace
+    let subject = isByName ? key : ObjectKey(key.kind, namespace: key.namespace, name: "")
+    let first = firstReadable[subject] ?? firstReadableRevision(subject)
+    firstReadable[subject] = first
+    return entry.revision >= first
+  }
+
+  /// A RoleBinding gives no access to an earlier namespace of the same name.
+  private func firstReadableRevision(_ key: ObjectKey) -> Int64 {
+    let verb = key.name.isEmpty ? "list" : "get"
+    if request.allows(AccessAttributes(verb, key.kind, in: nil, name: key.name)) { return 0 }
+    guard request.allows(Self.access(verb, key)) else { return .max }
+    return request.view[ObjectKey(.namespace, name: key.scope)]?.createRevision ?? .max
+  }
+
+  private static func access(_ verb: String, _ key: ObjectKey) -> AccessAttributes {
+    AccessAttributes(verb, key.kind, in: key.scope, name: key.name)
+  }
+
+  /// Purging hides what a user did, so it has its own verb, which only `cluster-admin` has by default.
+  func keyToPurge() throws -> Bytes {
+    let (key, last) = try namedObject()
+    try request.check(AccessAttributes("purge", key.kind, in: nil, name: key.name))
+    return index.key(of: last)
+  }
+
+  /// Returns the named object and its last entry.
+  func namedObject() throws -> (key: ObjectKey, last: Entry) {
+    guard let named else { throw APIStatus.badRequest("specify an object as KIND/NAME") }
+    if let last = entry(of: named, at: request.revision) { return (named, last) }
+    let reason =
+      request.view[named] == nil
+      ? "" : ", because a controller manages it; see the history of its owner"
+    throw APIStatus(404, "NotFound", "\(title(of: named)) has no history\(reason)")
+  }
+
+  // MARK: - Versions
+
+  func entry(of key: ObjectKey, at revision: Int64) -> Entry? {
+    index.entry(of: StoreKey.object(key).bytes, at: revision).flatMap { mayRead($0) ? $0 : nil }
+  }
+
+  /// Returns the version that a change replaced, if the history has it.
+  func replaced(by entry: Entry) -> Entry? {
+    guard entry.operation != .create, let previous = index.previous(entry) else { return nil }
+    return previous.operation != .remove && mayRead(previous) ? previous : nil
+  }
+
+  /// Whether an entry stands for a change. What a list found is one only after an unfilled gap.
+  func isChange(_ entry: Entry) -> Bool {
+    !entry.isObserved || log.manifest.gaps.contains { $0.through == entry.revision && $0.after > 0 }
+  }
+
+  /// Returns the object as it was stored; empty for a removal.
+  func stored(_ entry: Entry) throws -> JSONObject {
+    bytesRead += Int(entry.location.length)
+    guard bytesRead <= Self.responseBytesMax || named != nil else {
+      throw APIStatus.badRequest(
+        "the request covers more than \(Self.responseBytesMax >> 20) MiB of objects; "
+          + "select a namespace, a resource type or a shorter time")
+    }
+    return DeclaredContent.object(in: try log.value(entry))
+  }
+
+  func declared(_ entry: Entry) throws -> JSONObject { DeclaredContent.of(try stored(entry)) }
+
+  // MARK: - Output
+
+  /// Returns a name as kubectl accepts it, such as `deployment.apps/web`.
+  func reference(to key: ObjectKey) -> String {
+    let kind = key.kind.isCustom ? request.view.types[key.kind]?.kept : key.kind
+    return "\(kind?.printedName ?? key.kind.qualifiedPlural)/\(key.name)"
+  }
+
+  func title(of key: ObjectKey) -> String {
+    reference(to: key) + (key.namespace.isEmpty ? "" : " in the namespace \(key.namespace)")
+  }
+
+  func identity(of key: ObjectKey) -> JSONObject {
+    var json = JSONObject()
+    json["object"] = .string(reference(to: key))
+    json["resource"] = .string(key.kind.qualifiedPlural)
+    json["namespace"] = .string(key.namespace)
+    json["name"] = .string(key.name)
+    return json
+  }
+
+  /// Adds when and by whom a change was made. The user is empty if it is unknown.
+  func attribute(_ json: inout JSONObject, to entry: Entry) {
+    let origin = index.origin(of: entry)
+    json["revision"] = .number(entry.revision)
+    json["time"] = .string(entry.time.rfc3339Micro)
+    json["user"] = .string(origin.user.text)
+    json["client"] = .string(UndoTag.displayed(origin.client))
+    json["isController"] = .bool(origin.isController)
+    json["storeUser"] = .string(origin.storeUser.text)
+  }
+}
+
+extension ObjectKey {
+  /// The namespace whose RoleBindings apply to the object.
+  var scope: String { kind == .namespace ? name : namespace }
+}

@@ -1,0 +1,92 @@
+import Base
+import EtcdAPI
+import JSON
+
+/// Turns the store's events and lists into records.
+extension HistoryLog {
+  /// Records a watch event, unless it changes nothing that was declared.
+  mutating func record(_ event: Event, now: WallTime) throws(HistoryError) {
+    guard let stored = event.kv else { return }
+    // etcd and earlier releases of the store send neither the time nor the origin.
+    let time = event.wallMilliseconds > 0 ? WallTime(milliseconds: event.wallMilliseconds) : now
+    if let gap = manifest.gaps.last, gap.through == manifest.revision, time < gap.end {
+      manifest.gaps[manifest.gaps.count - 1].end = time
+    }
+    manifest.time = time
+    let change = HistoryRecord(
+      operation: event.type == .delete ? .remove : stored.version == 1 ? .create : .update,
+      revision: stored.modRevision, time: time, key: stored.key, origin: event.origin)
+    try record(change, value: stored.value)
+  }
+
+  /// Records how one page of a list differs from the last known state.
+  mutating func observe(_ page: [KeyValue], at revision: Int64, now: WallTime) throws(HistoryError)
+  {
+    for stored in page {
+      let change = HistoryRecord(
+        operation: .update, isObserved: true, revision: revision, time: now, key: stored.key)
+      try record(change, value: stored.value)
+    }
+  }
+
+  /// Completes a list that had these keys, and records the gap before it.
+  mutating func finishList(of keys: Set<Bytes>, at revision: Int64, now: WallTime)
+    throws(HistoryError)
+  {
+    for key in index.objects.map(\.key) where !keys.contains(key) {
+      let change = HistoryRecord(
+        operation: .remove, isObserved: true, revision: revision, time: now, key: key)
+      try record(change, value: Bytes())
+    }
+    var gap = HistoryGap(
+      cause: isCorrupted ? .corrupted : .missed, after: manifest.revision, through: revision,
+      start: manifest.time, end: now)
+    if isCorrupted || manifest.revision == 1 {
+      (gap.after, gap.start, manifest.gaps) = (0, WallTime(milliseconds: 0), [])
+    }
+    manifest.gaps.append(gap)
+    (manifest.revision, isCorrupted) = (revision, false)
+  }
+
+  private mutating func record(_ new: HistoryRecord, value: Bytes) throws(HistoryError) {
+    var change = new
+    let collection = DeclaredContent.collection(of: change.key)
+    guard !DeclaredContent.unrecordedPlurals.contains(collection) else { return }
+    let known = index.entry(of: change.key).flatMap { $0.operation == .remove ? nil : $0 }
+    if known == nil, change.operation == .remove || DeclaredContent.isManaged(value, in: collection)
+    {
+      if collection == DeclaredContent.pods { try recordDeletion(ofManagedPod: change, value) }
+      return
+    }
+    guard change.operation != .remove else { return try append(change) }
+    var digest: Int?
+    if change.operation == .update {
+      let object = DeclaredContent.object(in: value)
+      digest = DeclaredContent.digest(object, in: collection)
+      if let known, try self.digest(of: known, in: collection) == digest { return }
+      if object["metadata"]?["deletionTimestamp"]?.string != nil { change.operation = .terminate }
+    }
+    change.body = key.seal(value, context: change.key)
+    try append(change, digest: digest)
+  }
+
+  /// Managed pods have no history, but it matters who deleted one.
+  private mutating func recordDeletion(ofManagedPod new: HistoryRecord, _ value: Bytes)
+    throws(HistoryError)
+  {
+    guard !new.origin.isEmpty, !WriteOrigin(decoding: new.origin).isController,
+      new.operation == .remove || value.contains(#""deletionTimestamp":"#)
+    else { return }
+    var change = new
+    change.operation = .remove
+    try append(change)
+  }
+
+  private mutating func digest(of entry: Entry, in collection: Bytes) throws(HistoryError) -> Int {
+    if let digest = index[digestOf: entry] { return digest }
+    let digest = DeclaredContent.digest(
+      DeclaredContent.object(in: try value(entry)), in: collection)
+    index[digestOf: entry] = digest
+    return digest
+  }
+}

@@ -1,0 +1,259 @@
+public import APIServerCore
+public import Base
+public import EtcdAPI
+import Informers
+
+/// Records the changes under `/registry/` in a `HistoryLog`, and responds to requests about them.
+///
+///     closed --> opening --> following --compacted--> listing --> following
+///        ^                     |   ^
+///        +-- any failure       v   |
+///                             copying: fills a gap from another API server
+///
+/// Every API server has one, with its own files. The store holds only what they share: the
+/// encryption key and the purges, under `/history/`. Disk access blocks, so it needs its own thread.
+public struct HistoryRecorder {
+  public enum Event: Sendable {
+    case store(StoreEvent)
+    case request(RequestID, HistoryRequest)
+    /// The response to `fetch`; nil if it failed.
+    case fetched(Bytes?)
+    /// The shell has dropped watch events, because too many were waiting.
+    case overflowed
+  }
+
+  public enum Effect: Sendable {
+    case store(StoreEffect)
+    case respond(RequestID, APIResponse)
+    case fetch(peer: Int, target: String)
+    case note(Note)
+  }
+
+  enum Phase {
+    /// The log is opened at this time, if the key is known.
+    case closed(until: Instant)
+    case opening(StoreCallID)
+    case listing(StoreCallID, revision: Int64)
+    case following(StoreWatchID)
+    case copying
+  }
+
+  /// The numbers of calls and watches start here, so that a store client can be shared.
+  public static let firstNumber: UInt64 = 1 << 63
+  /// Other keys advance the store's revision too. Without progress, a restart after a quiet period
+  /// would find its revision compacted, and report a gap.
+  private static let progressInterval = Duration.seconds(30)
+  private static let retryDelays = Backoff(first: .milliseconds(200), longest: .seconds(30))
+
+  let settings: HistorySettings
+  var shared: SharedKeys
+  var log: HistoryLog?
+  var phase: Phase
+  var backfill = Backfill()
+  var waiting: [WaitingRequest] = []
+  var now: Moment
+  var random: PRNG
+  var effects: [Effect] = []
+  /// Why nothing is being recorded, after a failure.
+  public internal(set) var failure: String?
+  private let disk: any Disk
+  private let makeKey: (Bytes) -> (any EncryptionKey)?
+  private var number = firstNumber
+  private var listedKeys: Set<Bytes> = []
+  private var failureCount = 0
+  private var progressDue: Instant
+  private var expiryDue: Instant
+  private var bytesAfterExpiry = 0
+
+  /// `secret` becomes the encryption key if the store has none yet.
+  public init(
+    _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64, at start: Moment,
+    makeKey: @escaping (Bytes) -> (any EncryptionKey)?
+  ) {
+    (self.settings, self.disk, self.makeKey, now) = (settings, disk, makeKey, start)
+    (shared, random) = (SharedKeys(secret: secret), PRNG(seed: entropy))
+    (progressDue, expiryDue) = (start.instant, start.instant)
+    phase = .closed(until: start.instant)
+    followSharedKeys(shared.informer.beginListing())
+  }
+
+  public var bytesUsed: Int { log?.manifest.bytesUsed ?? 0 }
+
+  /// The longest time until the next call of `step`.
+  public var stepInterval: Duration {
+    guard waiting.isEmpty else { return .milliseconds(50) }
+    if case .following = phase { return .seconds(5) }
+    return .milliseconds(200)
+  }
+
+  /// Handles the events, and commits what they changed.
+  public mutating func step(_ events: [Event], at moment: Moment) -> [Effect] {
+    now = moment
+    for event in events {
+      do { try handle(event) } catch { fail("\(error)") }
+    }
+    if let next = shared.informer.due(now: now.instant) { followSharedKeys(next) }
+    do { try advance() } catch { fail("\(error)") }
+    respondToRequests()
+    return exchange(&effects, with: [])
+  }
+
+  private mutating func handle(_ event: Event) throws(HistoryError) {
+    switch (event, phase) {
+    case (.store(.delivered(let id, let delivery)), .following(let watch)) where id == watch:
+      try record(delivery)
+    case (.store(.answered(let id, let result)), .opening(let call)) where id == call:
+      try open(result)
+    case (.store(.answered(let id, let result)), .listing(let call, let revision))
+    where id == call:
+      try continueList(at: revision, result)
+    case (.store(let event), _):
+      handleSharedKeys(event)
+      if case .answered(let id, let result) = event { purged(id, result) }
+    case (.request(let id, let request), _): receive(id, request)
+    case (.fetched(let page), _): try fetched(page)
+    case (.overflowed, .following): follow()
+    case (.overflowed, _): break
+    }
+  }
+
+  private mutating func advance() throws(HistoryError) {
+    if case .closed(let until) = phase, until <= now.instant, shared.isSecretStored {
+      phase = .opening(call(.range(RangeRequest(key: SharedKeys.secretKey, countOnly: true))))
+    }
+    guard case .following(let watch) = phase else { return }
+    let reached = log?.manifest.revision ?? 0
+    if shared.unappliedRevision > 0 {
+      try log?.purge(shared.purges.values)
+      if shared.unappliedRevision <= reached { shared.unappliedRevision = 0 }
+    }
+    try expire()
+    try log?.commit()
+    let isBehind = waiting.contains { $0.revision > reached } || shared.unappliedRevision > 0
+    if isBehind || progressDue <= now.instant {
+      progressDue = now.instant + Self.progressInterval
+      effects.append(.store(.requestProgress(watch)))
+    }
+    beginBackfill()
+  }
+
+  private mutating func expire() throws(HistoryError) {
+    // The current versions alone can exceed the limit.
+    let isFull = bytesUsed > max(settings.bytesMax, bytesAfterExpiry / 8 * 9)
+    guard isFull || expiryDue <= now.instant else { return }
+    let oldest = WallTime(milliseconds: now.wall.milliseconds - settings.retention.milliseconds)
+    let bytesMax = isFull ? settings.bytesMax / 8 * 7 : .max
+    try log?.expire(through: oldest, bytesMax: bytesMax)
+    bytesAfterExpiry = bytesUsed
+    expiryDue = now.instant + min(settings.retention / 10, .seconds(3600))
+  }
+
+  // MARK: - Following the store
+
+  private mutating func open(_ result: StoreResult) throws(HistoryError) {
+    guard case .range(let response) = result, let revision = response.header?.revision else {
+      return fail(result.failureReason)
+    }
+    guard let key = makeKey(shared.secret) else {
+      return fail("the store key \(SharedKeys.secretKey) does not contain an encryption key")
+    }
+    log = try HistoryLog(
+      on: disk, key: key, storeRevision: revision, segmentBytes: settings.segmentBytes
+    ) {
+      warn(
+        "starting a new history: the old one is unreadable or of another store", "moved", $0.text)
+    }
+    try log?.compact()
+    shared.reapplyPurges()
+    guard log?.isCorrupted == true else { return follow() }
+    warn("a file of the history is corrupted", "revision", "\(revision)")
+    list(at: revision, from: DeclaredContent.registry)
+  }
+
+  mutating func follow() {
+    stopFollowing()
+    let watch = StoreWatchID(nextNumber())
+    var request = WatchCreateRequest(
+      prefix: DeclaredContent.registry, startRevision: (log?.manifest.revision ?? 0) + 1)
+    request.withOrigin = true
+    effects.append(.store(.watch(watch, request)))
+    (phase, progressDue) = (.following(watch), now.instant)
+  }
+
+  mutating func stopFollowing() {
+    if case .following(let watch) = phase { effects.append(.store(.cancelWatch(watch))) }
+  }
+
+  private mutating func record(_ delivery: StoreDelivery) throws(HistoryError) {
+    switch delivery {
+    case .events(let revision, let events):
+      for event in events { try log?.record(event, now: now.wall) }
+      if revision > log?.manifest.revision ?? 0 { log?.manifest.revision = revision }
+      if failure != nil { try log?.commit() }
+      (failure, failureCount) = (nil, 0)
+    case .compacted(let oldest): list(at: oldest, from: DeclaredContent.registry)
+    case .ended(let status): fail(StoreResult.refused(status).failureReason)
+    }
+  }
+
+  private mutating func list(at revision: Int64, from key: Bytes) {
+    var request = RangeRequest(prefix: DeclaredContent.registry)
+    (request.key, request.revision, request.limit) = (key, revision, Informer.pageKeysMax)
+    phase = .listing(call(.range(request)), revision: revision)
+  }
+
+  private mutating func continueList(
+    at requested: Int64, _ result: StoreResult
+  ) throws(HistoryError) {
+    guard case .range(let page) = result else { return fail(result.failureReason) }
+    let revision = requested > 0 ? requested : page.header?.revision ?? 0
+    try log?.observe(page.kvs, at: revision, now: now.wall)
+    listedKeys.formUnion(page.kvs.map { Bytes($0.key.array) })
+    if page.more, let last = page.kvs.last {
+      return list(at: revision, from: Bytes(last.key.array + [0]))
+    }
+    let keys = exchange(&listedKeys, with: [])
+    try log?.finishList(of: keys, at: revision, now: now.wall)
+    if let gap = log?.manifest.gaps.last, gap.after > 0 {
+      warn("the history has a gap", "reason", gap.message)
+    }
+    backfill.restart()
+    follow()
+  }
+
+  // MARK: - Effects
+
+  /// Drops what is not committed. The store sends it again after the log is reopened.
+  mutating func fail(_ reason: String) {
+    if reason != failure { warn("cannot record the history; retrying", "reason", reason) }
+    (failure, failureCount) = (reason, failureCount + 1)
+    close(for: Self.retryDelays.delay(afterFailures: failureCount, random: &random))
+  }
+
+  mutating func close(for delay: Duration = .zero) {
+    stopFollowing()
+    (log, listedKeys, phase) = (nil, [], .closed(until: now.instant + delay))
+  }
+
+  mutating func call(_ call: StoreCall) -> StoreCallID {
+    let id = StoreCallID(nextNumber())
+    effects.append(.store(.call(id, call)))
+    return id
+  }
+
+  mutating func nextNumber() -> UInt64 {
+    number += 1
+    return number
+  }
+
+  private mutating func warn(_ text: String, _ name: String, _ value: String) {
+    effects.append(.note(Note(isWarning: true, text: text, fields: [[name, value]])))
+  }
+}
+
+extension StoreResult {
+  var failureReason: String {
+    guard case .refused(let status) = self else { return "the store did not respond" }
+    return "the store refused a request for /history/ or /registry/: \(status.text)"
+  }
+}

@@ -1,0 +1,29 @@
+import Base
+import EtcdAPI
+
+/// A request to erase an object's earlier versions. It stays in the store, so that an API server
+/// which is stopped now erases them when it starts.
+struct Purge: Sendable {
+  /// The object's key.
+  let key: Bytes
+  let revision: Int64
+  /// A clause that says who purged the history, and when.
+  let message: String
+
+  private static let prefix: Bytes = "/history/purges"
+
+  /// Returns nil for any other key.
+  init?(_ stored: KeyValue) {
+    guard stored.key.hasPrefix(Self.prefix) else { return nil }
+    key = Bytes(stored.key.dropFirst(Self.prefix.count).array)
+    revision = stored.modRevision
+    message = stored.value.text
+  }
+
+  static func request(for key: Bytes, by user: String, at time: WallTime) -> TxnRequest {
+    let put = PutRequest(
+      key: Bytes(joining: [prefix, key]),
+      value: Bytes("\(user) purged its history at \(time.rfc3339)"))
+    return TxnRequest(success: [RequestOp(request: .put(put))])
+  }
+}

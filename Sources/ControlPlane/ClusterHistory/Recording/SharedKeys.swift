@@ -1,0 +1,82 @@
+import Base
+import EtcdAPI
+import Informers
+
+/// The store's keys under `/history/`, which all API servers share.
+struct SharedKeys {
+  static let secretKey: Bytes = "/history/key"
+
+  var informer = Informer("/history/")
+  var secret: Bytes
+  fileprivate(set) var isSecretStored = false
+  /// By the key of the object.
+  private(set) var purges: [Bytes: Purge] = [:]
+  /// The revision of the last purge that may not have been applied; 0 if there is none.
+  var unappliedRevision: Int64 = 0
+  fileprivate var listCall: StoreCallID?
+  fileprivate var creationCall: StoreCallID?
+
+  init(secret: Bytes) { self.secret = secret }
+
+  mutating func reapplyPurges() { unappliedRevision = purges.values.map(\.revision).max() ?? 0 }
+
+  fileprivate mutating func add(_ purge: Purge) {
+    purges[purge.key] = purge
+    unappliedRevision = max(unappliedRevision, purge.revision)
+  }
+}
+
+extension HistoryRecorder {
+  mutating func handleSharedKeys(_ event: StoreEvent) {
+    switch event {
+    case .delivered(let id, let delivery) where id == shared.informer.watch:
+      followSharedKeys(shared.informer.take(delivery, now: now.instant, random: &random))
+    case .answered(let id, let result) where id == shared.listCall:
+      followSharedKeys(shared.informer.take(result, now: now.instant, random: &random))
+    case .answered(let id, let result) where id == shared.creationCall:
+      if case .txn = result { return }
+      // The informer lists again after a delay, and that repeats the creation.
+      if let watch = shared.informer.watch { effects.append(.store(.cancelWatch(watch))) }
+      _ = shared.informer.take(.ended(.stopped), now: now.instant, random: &random)
+      fail(result.failureReason)
+    case .delivered, .answered: break
+    }
+  }
+
+  mutating func followSharedKeys(_ next: Informer.Next) {
+    switch next {
+    case .list(let request): shared.listCall = call(.range(request))
+    case .listed(let found):
+      let watch = StoreWatchID(nextNumber())
+      effects.append(.store(.watch(watch, shared.informer.follow(watch))))
+      for stored in found { read(stored) }
+      if !found.contains(where: { $0.key == SharedKeys.secretKey }) { storeSecret() }
+    case .changed(let changes):
+      for change in changes {
+        if let stored = change.value {
+          read(stored)
+        } else if change.key == SharedKeys.secretKey {
+          storeSecret()
+        }
+      }
+    case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
+    case .pause(let status): fail((status.map(StoreResult.refused) ?? .unknown).failureReason)
+    }
+  }
+
+  private mutating func read(_ stored: KeyValue) {
+    if let purge = Purge(stored) { shared.add(purge) }
+    guard stored.key == SharedKeys.secretKey else { return }
+    if stored.value != shared.secret || !shared.isSecretStored { close() }
+    (shared.secret, shared.isSecretStored) = (Bytes(stored.value.array), true)
+  }
+
+  /// Stores the key unless another API server is faster. This also restores a deleted key.
+  private mutating func storeSecret() {
+    let key = SharedKeys.secretKey
+    let request = TxnRequest(
+      compare: [Compare(target: .create, key: key, targetUnion: .createRevision(0))],
+      success: [RequestOp(request: .put(PutRequest(key: key, value: shared.secret)))])
+    shared.creationCall = call(.txn(request))
+  }
+}

@@ -1,0 +1,134 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The state that one object would have without the selected changes.
+struct ObjectUndo {
+  typealias Entry = HistoryIndex.Entry
+
+  let key: ObjectKey
+  /// The object as it is now; nil if it does not exist or is being deleted.
+  let live: StoredObject?
+  /// Nil if the object is not to exist.
+  private(set) var target: JSONObject?
+  /// The stored version before the first selected change, if there was one.
+  private var original: JSONObject?
+  /// The selected deletion from before which `target` comes.
+  private(set) var deletion: Entry?
+  /// The owners that the object had, if an earlier undo has restored it.
+  private(set) var formerOwners: [MetaV1.OwnerReference] = []
+  /// How the undo would overwrite changes that are not selected.
+  private(set) var conflicts: [String] = []
+  private(set) var isVersionMissing = false
+  private let reader: HistoryReader
+  private var reversal = FieldReversal()
+  /// The changes that are not selected, newest first, as far as they have been passed.
+  private var others: [Entry] = []
+
+  /// `first` is the revision of the object's first selected change.
+  init(_ key: ObjectKey, from first: Int64, _ selection: UndoSelection, _ reader: HistoryReader)
+    throws
+  {
+    (self.key, self.reader) = (key, reader)
+    live = reader.request.view[key].flatMap { $0.meta.isBeingDeleted ? nil : $0 }
+    target = live?.json
+    let entries = reader.index.versions(from: reader.entry(of: key, at: reader.request.revision))
+      .prefix { $0.revision >= first }.filter(reader.isUndoable)
+    var rest = entries[...]
+    while let entry = rest.popFirst() {
+      if entry.operation == .create, reader.undoTag(of: entry) != nil, let deletion = rest.first,
+        selection.contains(deletion)
+      {
+        // This deletion has been undone already.
+        rest.removeFirst()
+        formerOwners =
+          try reader.replaced(by: deletion).map {
+            AnyKind.Object(try reader.stored($0)).metadata.ownerReferences
+          }
+          ?? []
+      } else if selection.contains(entry) {
+        try revert(entry)
+      } else {
+        others.append(entry)
+      }
+    }
+    try findOverwrittenFields()
+    if live == nil, target == nil { conflicts = [] }
+  }
+
+  /// The field managers from before the changes, and those that others have applied since. Nil for
+  /// an object without server-side apply, because only that reports conflicts.
+  var managedFields: JSONValue? {
+    let former = original?["metadata"]?["managedFields"]?.array ?? []
+    guard former.contains(where: { $0["operation"] == "Apply" }) else { return .none }
+    let current =
+      lastByOtherUser == nil ? [] : live?.json["metadata"]?["managedFields"]?.array ?? []
+    let names = Set(former.map { $0["manager"] })
+    return .array(
+      former + current.filter { $0["operation"] == "Apply" && !names.contains($0["manager"]) })
+  }
+
+  private var lastByOtherUser: Entry? {
+    others.first { !reader.index.origin(of: $0).isController && reader.undoTag(of: $0) == nil }
+  }
+
+  private mutating func revert(_ entry: Entry) throws {
+    let byUser = lastByOtherUser
+    guard entry.operation != .create else {
+      if target != nil, let byUser { conflict("changed it", byUser) }
+      return (target, original, deletion) = (nil, nil, nil)
+    }
+    guard let before = try reader.replaced(by: entry).map(reader.stored), !before.isEmpty else {
+      return isVersionMissing = true
+    }
+    (original, isVersionMissing) = (before, false)
+    guard entry.operation == .update, let current = target else {
+      if entry.operation == .update,
+        let deleted = others.last(where: { !$0.operation.leavesActive })
+      {
+        conflict("deleted it", deleted)
+        // Later versions tell whether a Job has finished, and which volume a claim had.
+        target = try reader.replaced(by: deleted).map(reader.stored)
+        deletion = deleted
+        return target == nil ? () : try revert(entry)
+      }
+      if target != nil, let byUser { conflict("created or changed it again", byUser) }
+      return (target, deletion) = (before, entry)
+    }
+    target = reversal.revert(
+      current, from: try reader.declared(entry), to: DeclaredContent.of(before))
+  }
+
+  /// A field that ends with its current value is not overwritten, whatever the steps in between.
+  private mutating func findOverwrittenFields() throws {
+    guard let live, let target, !reversal.overwritten.isEmpty, let last = others.first else {
+      return
+    }
+    let changed = FieldChange.declared(from: live.json, to: target).map(\.path)
+    guard let path = changed.first(where: reversal.hasOverwritten) else { return }
+    let author = try others.first { entry in
+      let before = try reader.replaced(by: entry).map(reader.declared)
+      return FieldChange.all(from: before, to: try reader.declared(entry)).contains {
+        $0.path == path
+      }
+    }
+    conflict("changed \(path)", author ?? last)
+  }
+
+  private mutating func conflict(_ action: String, _ entry: Entry) {
+    conflicts.append(reader.describe(entry, as: action))
+  }
+}
+
+extension HistoryReader {
+  /// Returns a clause such as `alice changed it at TIME (revision 7)`.
+  func describe(_ entry: Entry, as action: String) -> String {
+    let origin = index.origin(of: entry)
+    let author = origin.isController ? origin.client : origin.user
+    return "\(author.isEmpty ? "an unknown user" : author.text) \(action) at \(entry.time.rfc3339) "
+      + "(revision \(entry.revision))"
+  }
+}

@@ -1,0 +1,170 @@
+import APIServerCore
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Prepares the last version of a deleted object to be created again.
+struct Restoration {
+  /// Nil if the object is not to be created.
+  private(set) var object: JSONObject?
+  private(set) var notes: [String] = []
+  private(set) var problems: [String] = []
+  /// A retained PersistentVolume that must first be reserved for the new claim.
+  private(set) var retainedVolume: StoredObject?
+  private let key: ObjectKey
+  private let reader: HistoryReader
+  private let deletion: HistoryIndex.Entry
+
+  /// A controller creates its objects of these kinds again.
+  private static let regeneratedKinds: Set<Kind> = [.job, .pod, .replicaSet, .resourceClaim]
+  private static let jobUIDLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"]
+  private static let selectedNode = "volume.kubernetes.io/selected-node"
+  private static let bindingAnnotations = [
+    "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
+  ]
+
+  init(
+    of last: JSONObject, at key: ObjectKey, deletion: HistoryIndex.Entry, _ reader: HistoryReader
+  ) throws {
+    (self.key, self.reader, self.deletion) = (key, reader, deletion)
+    let meta = ObjectMeta(of: last)
+    if let owner = meta.controller, Self.regeneratedKinds.contains(key.kind) || owner.kind == "Pod"
+    {
+      return
+    }
+    if key.kind == .configMap, key.name == PodSources.rootCertificates { return }
+    guard !DeclaredContent.isFinished(last, in: Bytes(key.kind.folder)) else {
+      notes.append("it had finished, so it is not created and run again")
+      return
+    }
+    var restored = AnyKind.Object(DeclaredContent.of(last))
+    restored.json.edit("metadata") { $0 = $0.without("uid", "creationTimestamp") }
+    restored.metadata.ownerReferences = Self.existing(
+      restored.metadata.ownerReferences, of: key, in: view)
+    object = try adjusted(restored.json)
+  }
+
+  /// Returns references to the owners' current objects. One to an owner that does not exist would
+  /// make the garbage collector delete the object again.
+  static func existing(_ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView)
+    -> [MetaV1.OwnerReference]
+  {
+    owners.compactMap { owner in
+      guard let kind = view.types.keptKind(apiVersion: owner.apiVersion, name: owner.kind),
+        let found = view[
+          ObjectKey(kind, namespace: kind.isNamespaced ? key.namespace : "", name: owner.name)],
+        !found.meta.isBeingDeleted
+      else { return nil }
+      var current = owner
+      current.uid = found.meta.uid
+      return current
+    }
+  }
+
+  private var view: ClusterView { reader.request.view }
+
+  private mutating func adjusted(_ json: JSONObject) throws -> JSONObject? {
+    switch key.kind {
+    case .job: return job(json)
+    case .pod: return try pod(json)
+    case .service: return service(json)
+    case .persistentVolumeClaim: return try claim(json)
+    case .persistentVolume:
+      var volume = CoreV1.PersistentVolume(json)
+      volume.spec.claimRef?.uid = ""
+      let isProvisioned = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"] != nil
+      guard isProvisioned, volume.spec.persistentVolumeReclaimPolicy == "Delete" else {
+        return volume.json
+      }
+      notes.append("a provisioned volume is restored only through its PersistentVolumeClaim")
+      return nil
+    case .secret where json["type"] == "kubernetes.io/service-account-token":
+      notes.append("it gets a new token")
+      var secret = AnyKind.Object(json.without("data"))
+      secret.metadata.annotations["kubernetes.io/service-account.uid"] = nil
+      return secret.json
+    default: return json
+    }
+  }
+
+  private mutating func job(_ json: JSONObject) -> JSONObject {
+    notes.append("it had not finished, so it starts again from the beginning")
+    guard json["spec"]?["manualSelector"] != true else { return json }
+    var job = BatchV1.Job(json)
+    job.spec.json["selector"] = nil
+    for label in Self.jobUIDLabels {
+      job.metadata.labels[label] = nil
+      job.spec.template.metadata.labels[label] = nil
+    }
+    return job.json
+  }
+
+  /// The pod is scheduled again, unless it was created for one node.
+  private func pod(_ json: JSONObject) throws -> JSONObject {
+    let creation = reader.index.versions(from: deletion).first { $0.operation == .create }
+    var pod = CoreV1.Pod(json)
+    pod.spec.json = pod.spec.json.without("ephemeralContainers", "priority")
+    if let creation { pod.spec.nodeName = CoreV1.Pod(try reader.stored(creation)).spec.nodeName }
+    return pod.json
+  }
+
+  /// The Service keeps its addresses and node ports, unless another one has them by now.
+  private mutating func service(_ json: JSONObject) -> JSONObject {
+    var service = CoreV1.Service(json)
+    let others = view.objects(.service).filter { $0.objectKey != key }.map {
+      CoreV1.Service($0).spec
+    }
+    let addresses = Set(service.spec.clusterIPs).subtracting(["None"])
+    if others.contains(where: { !addresses.isDisjoint(with: $0.clusterIPs) }) {
+      notes.append("its cluster IP \(service.spec.clusterIP) is in use, so it gets another one")
+      service.spec.json = service.spec.json.without("clusterIP", "clusterIPs")
+    }
+    for (position, port) in service.spec.ports.enumerated()
+    where port.nodePort > 0
+      && others.contains(where: { $0.ports.contains { $0.nodePort == port.nodePort } })
+    {
+      notes.append("its node port \(port.nodePort) is in use, so it gets another one")
+      service.spec.ports[position].json["nodePort"] = nil
+    }
+    return service.json
+  }
+
+  private mutating func claim(_ json: JSONObject) throws -> JSONObject {
+    var claim = CoreV1.PersistentVolumeClaim(json)
+    let name = claim.spec.volumeName
+    guard claim.metadata.annotations[Self.bindingAnnotations[0]] != nil else { return json }
+    for annotation in Self.bindingAnnotations + [VolumeRecovery.annotation] {
+      claim.metadata.annotations[annotation] = nil
+    }
+    // The claim's user need not be allowed to read the volume; only its node is shown.
+    let volumeKey = ObjectKey(.persistentVolume, name: name)
+    let last = reader.index.versions(from: reader.index.entry(of: StoreKey.object(volumeKey).bytes))
+      .first { $0.operation != .remove }
+    let volume = CoreV1.PersistentVolume(try last.map(reader.stored) ?? JSONObject())
+    let provisioner = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"]
+    guard provisioner != nil, volume.spec.persistentVolumeReclaimPolicy == "Delete" else {
+      let holder = volume.spec.claimRef
+      if view[volumeKey] == nil {
+        notes.append("it stays Pending until the deleted PersistentVolume \(name) is restored")
+      } else if let holder, (holder.namespace, holder.name) != (key.namespace, key.name) {
+        problems.append("its volume \(name) now belongs to another claim, so it stays Pending")
+      } else if holder?.uid.isEmpty == false {
+        retainedVolume = view[volumeKey]
+      }
+      return claim.json
+    }
+    claim.spec.json["volumeName"] = nil
+    let node = volume.metadata.annotations["keelson.dev/node"]
+    claim.metadata.annotations[Self.selectedNode] = node
+    guard let node else {
+      problems.append("\(provisioner ?? "") has deleted its data, so it gets an empty volume")
+      return claim.json
+    }
+    claim.metadata.annotations[VolumeRecovery.annotation] = name
+    notes.append(
+      "its data, deleted at \(deletion.time.rfc3339), is recovered if node \(node) still has it")
+    return claim.json
+  }
+}

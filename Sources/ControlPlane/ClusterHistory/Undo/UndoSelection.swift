@@ -1,0 +1,165 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+
+/// The changes that an undo reverts: those that the request names, and the deletions they caused.
+struct UndoSelection {
+  typealias Entry = HistoryIndex.Entry
+
+  /// The selected entries by their position in the index.
+  private(set) var entries: [Int32: Entry] = [:]
+  private(set) var tag: UndoTag
+  /// Later changes are not selected, so that the undo does not select its own writes.
+  let until: Int64
+  private(set) var notes: [String] = []
+  /// What the request covers but cannot be undone.
+  private(set) var problems: [String] = []
+  private let reader: HistoryReader
+
+  private static let resumableMilliseconds: Int64 = 86_400_000
+
+  init(_ reader: HistoryReader) throws {
+    self.reader = reader
+    let request = reader.request
+    let words = ["resource", "namespace", "name", "user", "since", "revision", "id"]
+      .map { request[$0] ?? "" }
+    let command = CRC32C.checksum(Bytes((words + [request.user]).joined(separator: "\n")))
+    until = try reader.revision("until") ?? request.revision
+    tag = UndoTag(id: until, since: try reader.revision("since") ?? 0, command: Int64(command))
+    if let running = request["tag"].flatMap({ UndoTag.of(Bytes($0)) }) {
+      tag = running
+    } else if let interrupted = interruptedRun() {
+      tag = interrupted
+      notes.append("this continues undo \(tag.id), which did not finish")
+    }
+    for entry in try requested() { select(entry) }
+    if entries.isEmpty, request["since"] != nil {
+      notes.append(
+        "no change by \(request["user"] ?? "a user") matches; check with 'keelson history'")
+    }
+    try selectConsequences()
+  }
+
+  func contains(_ entry: Entry) -> Bool { entries[entry.position] != nil }
+
+  private var index: HistoryIndex { reader.index }
+
+  private func interruptedRun() -> UndoTag? {
+    let oldest = reader.now.milliseconds - Self.resumableMilliseconds
+    for entry in index.entries.reversed() {
+      guard entry.time.milliseconds > oldest else { break }
+      guard let found = reader.undoTag(of: entry), found.command == tag.command,
+        index.origin(of: entry).user == Bytes(reader.request.user)
+      else { continue }
+      return found.isUnfinished ? found : nil
+    }
+    return nil
+  }
+
+  private mutating func requested() throws -> [Entry] {
+    let reader = reader
+    if reader.named != nil { _ = try reader.namedObject() }
+    if let id = try reader.number("id") {
+      return try existing("undo with the ID \(id)", index.entries(after: id, through: until)) {
+        reader.undoTag(of: $0)?.id == id
+      }
+    }
+    if let revision = try reader.number("revision") {
+      let found = index.entries(after: revision - 1, through: revision)
+      return try existing("matching change at revision \(revision)", found) { _ in true }
+    }
+    guard reader.request["since"] != nil else { return try lastChange().map { [$0] } ?? [] }
+    problems += reader.gaps(after: tag.since, through: until).map {
+      "changes in a gap of the history cannot be undone: \($0.message)"
+    }
+    let whole = reader.named?.kind == .namespace ? reader.named?.name : nil
+    return index.entries(after: tag.since, through: until).filter {
+      !$0.isObserved && isByRequestedUser($0)
+        && (reader.isSelected($0) || whole != nil && reader.key(of: $0)?.scope == whole)
+    }
+  }
+
+  private func existing(_ what: String, _ candidates: ArraySlice<Entry>, _ matches: (Entry) -> Bool)
+    throws -> [Entry]
+  {
+    let found = candidates.filter { matches($0) && reader.isSelected($0) && reader.mayRead($0) }
+    guard found.isEmpty else { return found }
+    throw APIStatus(404, "NotFound", "the history has no \(what)")
+  }
+
+  /// Repeating a command must not delete what it has restored, so such a creation is passed over.
+  private mutating func lastChange() throws -> Entry? {
+    let (key, last) = try reader.namedObject()
+    for entry in index.versions(from: last)
+    where entry.revision <= until && reader.isUndoable(entry) {
+      // An object that a controller deleted, for example with its namespace, is restored too.
+      let isDeleted = !entry.operation.leavesActive && reader.request["user"] == nil
+      guard isByRequestedUser(entry) || isDeleted else { continue }
+      guard entry.operation == .create, let id = reader.undoTag(of: entry)?.id else { return entry }
+      notes.append("undo \(id) restored \(reader.title(of: key)); to revert it, use --id \(id)")
+    }
+    notes.append("the history has no change of \(reader.title(of: key)) by a user")
+    return nil
+  }
+
+  private func isByRequestedUser(_ entry: Entry) -> Bool {
+    let origin = index.origin(of: entry)
+    return !origin.isController && reader.request["user"].map { Bytes($0) == origin.user } ?? true
+  }
+
+  private mutating func select(_ entry: Entry) {
+    guard reader.isUndoable(entry) else { return }
+    guard !reader.mayRead(entry) else { return entries[entry.position] = entry }
+    let note = "objects that you are not allowed to list are left out"
+    if !notes.contains(note) { notes.append(note) }
+  }
+
+  /// Selects the deletions that followed from that of a namespace, a definition or an owner.
+  private mutating func selectConsequences() throws {
+    let deletions = entries.values.filter { !$0.operation.leavesActive }
+    guard let first = deletions.map(\.revision).min() else { return }
+    let collector = WriteOrigin.client(ofController: "garbage-collector")
+    var deletedUIDs: Set<String> = []
+    for entry in index.entries(after: first - 1, through: reader.request.revision)
+    where !entry.operation.leavesActive && reader.isUndoable(entry) {
+      guard let key = reader.key(of: entry) else { continue }
+      if key.containers.contains(where: { isDeletedBySelection($0, at: entry.revision) }) {
+        select(entry)
+      }
+      guard contains(entry) || index.origin(of: entry).client == collector,
+        let previous = reader.replaced(by: entry)
+      else { continue }
+      let meta = ObjectMeta(of: try reader.stored(previous))
+      if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { select(entry) }
+      if contains(entry) { deletedUIDs.insert(meta.uid) }
+    }
+  }
+
+  private func isDeletedBySelection(_ key: ObjectKey, at revision: Int64) -> Bool {
+    index.versions(from: reader.entry(of: key, at: revision))
+      .prefix { !$0.operation.leavesActive }.contains(where: contains)
+  }
+}
+
+extension HistoryReader {
+  func undoTag(of entry: Entry) -> UndoTag? { UndoTag.of(index.origin(of: entry).client) }
+
+  /// Of the writes that make up a deletion, only the first counts. The deletion of a managed pod
+  /// does not, because its controller replaces it.
+  func isUndoable(_ entry: Entry) -> Bool {
+    guard isChange(entry), let key = key(of: entry) else { return false }
+    return entry.operation.leavesActive
+      || index.previous(entry)?.operation.leavesActive ?? (key.kind != .pod)
+  }
+}
+
+extension ObjectKey {
+  /// The namespace and the definition with which the object is deleted.
+  var containers: [ObjectKey] {
+    (namespace.isEmpty ? [] : [ObjectKey(.namespace, name: namespace)])
+      + (kind.isCustom
+        ? [ObjectKey(.customResourceDefinition, name: "\(kind.plural).\(kind.group)")] : [])
+  }
+}

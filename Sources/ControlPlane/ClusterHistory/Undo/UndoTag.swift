@@ -1,0 +1,33 @@
+import Base
+
+/// The client name of an undo's writes: `keelson-undo/ID.SINCE.COMMAND`, and then `+` if more
+/// writes are to follow. The history is thus the only record that resuming an undo needs.
+struct UndoTag {
+  /// The revision at which the undo was first planned.
+  var id: Int64
+  /// The revision that `--since` meant then.
+  var since: Int64
+  /// A checksum of the user and the parameters.
+  let command: Int64
+  var isUnfinished = false
+
+  private static let prefix: Bytes = "keelson-undo/"
+
+  var text: String { "\(Self.prefix)\(id).\(since).\(command)" }
+
+  /// Returns nil for any other client.
+  static func of(_ client: Bytes) -> UndoTag? {
+    guard client.hasPrefix(prefix) else { return nil }
+    let text = client.dropFirst(prefix.count).text
+    let numbers = (text.removingSuffix("+") ?? text).split(byte: ".").map { Int64($0) ?? -1 }
+    guard numbers.count == 3, numbers.allSatisfy({ $0 >= 0 }) else { return nil }
+    return UndoTag(
+      id: numbers[0], since: numbers[1], command: numbers[2],
+      isUnfinished: text.hasSuffix(bytes: "+"))
+  }
+
+  /// Returns a client's name as users see it.
+  static func displayed(_ client: Bytes) -> String {
+    of(client).map { "\(prefix)\($0.id)" } ?? client.text
+  }
+}

@@ -1,0 +1,78 @@
+import Base
+import JSON
+import Objects
+import Testing
+
+@testable import ClusterHistory
+
+@Suite struct `Changes of fields` {
+  func object(_ json: JSONValue) -> JSONObject { json.object ?? JSONObject() }
+
+  func environment(_ pairs: KeyValuePairs<String, JSONValue>) -> JSONObject {
+    object(["env": .array(pairs.map { ["name": .string($0), "value": $1] })])
+  }
+
+  func random(_ random: inout PRNG, depth: Int = 3) -> JSONObject {
+    var json = JSONObject()
+    for name in ["a", "b", "c"] {
+      switch random.below(depth == 0 ? 2 : 4) {
+      case 0: break
+      case 1: json[name] = .number(Int64(random.below(2)))
+      case 2: json[name] = .object(self.random(&random, depth: depth - 1))
+      default:
+        let members = self.random(&random, depth: depth - 1).members.shuffled(using: &random)
+        json[name] = .array(members.map { ["name": .string($0.name), "value": $0.value] })
+      }
+    }
+    return json
+  }
+
+  @Test func `list elements are matched by name, and a new order is a change`() {
+    let old = environment(["A": 1, "B": 2])
+    #expect(
+      FieldChange.all(from: old, to: environment(["A": 1, "B": 3])).map(\.path) == ["env[B].value"])
+    #expect(FieldChange.all(from: old, to: environment(["B": 2, "A": 1])).map(\.path) == ["env"])
+  }
+
+  @Test func `a removed element returns to its place, and a later one stays`() {
+    var reversal = FieldReversal()
+    let result = reversal.revert(
+      environment(["A": 1, "C": 3, "D": 4]), from: environment(["A": 1, "C": 3]),
+      to: environment(["A": 1, "B": 2, "C": 3]))
+    #expect(result == environment(["A": 1, "B": 2, "C": 3, "D": 4]))
+    #expect(reversal.overwritten.isEmpty)
+  }
+
+  @Test func `an added element that was changed later is a conflict, and is removed whole`() {
+    var reversal = FieldReversal()
+    let result = reversal.revert(
+      environment(["A": 1, "B": 9]), from: environment(["A": 1, "B": 2]), to: environment(["A": 1]))
+    #expect(result == environment(["A": 1]))
+    #expect(reversal.hasOverwritten("env[B].value") && !reversal.hasOverwritten("env[A].value"))
+  }
+
+  @Test func `objects differ exactly if they have a changed field`() {
+    var generator = PRNG(seed: 1)
+    for _ in 0..<2000 {
+      let (old, new) = (random(&generator, depth: 1), random(&generator, depth: 1))
+      #expect(FieldChange.all(from: old, to: new).isEmpty == (old == new))
+    }
+  }
+
+  @Test func `a reversal without a conflict keeps every later value`() {
+    var (generator, checked) = (PRNG(seed: 2), 0)
+    for _ in 0..<2000 {
+      let before = random(&generator)
+      let after = JSONMergePatch.apply(random(&generator, depth: 1), to: before)
+      let current = JSONMergePatch.apply(random(&generator, depth: 1), to: after)
+      var reversal = FieldReversal()
+      let result = reversal.revert(current, from: after, to: before)
+      guard reversal.overwritten.isEmpty else { continue }
+      let later = FieldChange.all(from: after, to: current).filter { $0.new?.int64 != nil }
+      let lost = FieldChange.all(from: current, to: result).map(\.path)
+      #expect(Set(later.map(\.path)).isDisjoint(with: lost))
+      checked += later.count
+    }
+    #expect(checked > 200)
+  }
+}
