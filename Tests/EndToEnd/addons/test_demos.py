@@ -17,6 +17,7 @@ FINDINGS = {
     "configuration": r"(?s)PASSWORD=(\w+)\n.*wrote \"blue \1\".*blue became green",
     "storage": r"(?s)bound to pvc-.*writer wrote (\S+).*reader wrote \1",
     "batch": r"(?s)sum-0-\S+ on n\d wrote 31375.*500500",
+    "undo": r"(?s)writer wrote (\S+).*kubernetes-admin deleted it.*reader wrote \1",
 }
 
 
@@ -91,7 +92,7 @@ class WithoutContainers(DemoCase):
         for name in FINDINGS:
             with self.subTest(name):
                 done = self.demo(name)
-                if name in ("discovery", "storage"):
+                if name in ("discovery", "storage", "undo"):
                     self.assertIn("requires containers", done.stderr)
                 else:
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

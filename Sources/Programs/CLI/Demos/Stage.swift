@@ -60,9 +60,9 @@ public struct Stage: Sendable {
   // MARK: - Telling
 
   /// Announces a step, with the arguments that make kubectl do the same.
-  func tell(_ sentence: String, _ commands: String...) {
+  func tell(_ sentence: String, _ commands: String..., program: String = "kubectl") {
     output("\n" + sentence)
-    for command in commands { output("  $ kubectl \(command)") }
+    for command in commands { output("  $ \(program) \(command)") }
   }
 
   /// Tells something that was observed, with the time since the run began.

@@ -34,6 +34,14 @@ enum CommandExamples {
         "why web": "explain the status of the objects named web",
         "why pod/web-0 --all": "also show the scheduler's result for each node",
       ],
+      "history": [
+        "history --since 1h": "list the changes of the last hour",
+        "history deploy/web": "show each change of one object",
+      ],
+      "undo": [
+        "undo namespace/shop": "restore a deleted namespace with its volumes",
+        "undo --user alice --since 10m": "revert one user's recent changes",
+      ],
       "logs": [
         "logs web-0 --previous": "the log from before the last restart",
         "logs deploy/web -f": "follow the log of one pod of a Deployment",

@@ -19,10 +19,11 @@ struct CommandGroup {
       ]),
     CommandGroup(
       title: "Applications", common: [.apply, .get, .delete, .compose, .app],
-      others: [.image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
+      others: [.plan, .image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
     CommandGroup(
-      title: "Troubleshooting", common: [.doctor, .why, .logs, .exec, .top, .page],
-      others: [.gone, .net]),
+      title: "Troubleshooting",
+      common: [.doctor, .why, .history, .undo, .logs, .exec, .top, .page],
+      others: [.diff, .blame, .gone, .net]),
     CommandGroup(title: "Store", common: [.store, .reconcile], others: []),
     CommandGroup(
       title: "Other", common: [.addOn, .version], others: [.registry, .completion, .simulate]),
@@ -41,7 +42,7 @@ struct CommandGroup {
   /// What to run instead of a command that users know from kubectl, Docker, k3s or etcdctl.
   static var substitutes: [String: String] {
     let kubectl = """
-      annotate attach auth autoscale cordon cp create debug diff drain edit \
+      annotate attach auth autoscale cordon cp create debug drain edit \
       explain expose label patch port-forward replace run scale set taint uncordon wait
       """
     let etcdctl = "alarm compact defrag del endpoint lease member put snapshot txn watch"

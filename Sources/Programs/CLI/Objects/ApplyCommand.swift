@@ -14,16 +14,8 @@ extension Command {
   ) {
     var flags = ObjectCommand.flags("apply", operands: "(-f FILE | -k DIR)")
     ObjectCommand.declareFiles(&flags)
-    flags.declare(
-      "server-side", .boolean,
-      help: "use server-side apply, which tracks the owner of each field")
-    flags.declare(
-      "force-conflicts", .boolean,
-      help: "with --server-side: overwrite fields owned by other field managers")
-    flags.declare(
-      "field-manager", .text,
-      help: "manager name to record in managedFields "
-        + "(default: kubectl-client-side-apply, or kubectl with --server-side)")
+    AdmissionAccess.declareFlags(&flags)
+    flags.declareApplyMode()
     flags.declare(
       "wait", .boolean, help: "wait until the objects are ready, and print their progress")
     flags.declare(
@@ -31,22 +23,13 @@ extension Command {
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, access, loop in
-      guard ManifestFiles.isGiven(values), values.operands.isEmpty else {
-        throw ObjectFailure(
-          "error: must specify one of -f and -k, and no other arguments\n"
-            + "See 'keelson apply --help' for usage.")
-      }
-      let isServerSide = values.boolean("server-side")
-      let takesFields = values.boolean("force-conflicts")
-      guard isServerSide || !takesFields else {
-        throw ObjectFailure("error: --force-conflicts only works with --server-side")
-      }
+      let mode = try values.applyMode(of: "apply")
       guard values.boolean("wait") || !values.isGiven("timeout") else {
         throw ObjectFailure("error: --timeout only works with --wait")
       }
       let manifests = try await ManifestFiles(values: values, loop: loop).read(access)
       var application = ObjectApplication(access: access)
-      if isServerSide { application.mode = .serverSide(takesFields: takesFields) }
+      application.mode = mode
       if !values.text("field-manager").isEmpty {
         application.fieldManager = values.text("field-manager")
       }
@@ -57,5 +40,37 @@ extension Command {
       return try await ReadinessWait(access: access, loop: loop)
         .run(for: ManifestApply.ordered(manifests), timeout: values.duration("timeout"))
     }
+  }
+}
+
+extension FlagSet {
+  /// Declares the flags that `apply` and `plan` share.
+  mutating func declareApplyMode() {
+    declare(
+      "server-side", .boolean,
+      help: "use server-side apply, which tracks the owner of each field")
+    declare(
+      "force-conflicts", .boolean,
+      help: "with --server-side: overwrite fields owned by other field managers")
+    declare(
+      "field-manager", .text,
+      help: "manager name to record in managedFields "
+        + "(default: kubectl-client-side-apply, or kubectl with --server-side)")
+  }
+}
+
+extension FlagValues {
+  func applyMode(of command: String) throws -> ManifestApply.Mode {
+    guard ManifestFiles.isGiven(self), operands.isEmpty else {
+      throw ObjectFailure(
+        "error: must specify one of -f and -k, and no other arguments\n"
+          + "See 'keelson \(command) --help' for usage.")
+    }
+    let isServerSide = boolean("server-side")
+    let takesFields = boolean("force-conflicts")
+    guard isServerSide || !takesFields else {
+      throw ObjectFailure("error: --force-conflicts only works with --server-side")
+    }
+    return isServerSide ? .serverSide(takesFields: takesFields) : .clientSide
   }
 }

@@ -15,6 +15,7 @@ extension Command {
   ) {
     var flags = ObjectCommand.flags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
     ObjectCommand.declareFiles(&flags)
+    AdmissionAccess.declareFlags(&flags)
     flags.declare("all", .boolean, help: "delete all objects of the kind in the namespace")
     flags.declare(
       "selector", letter: "l", .text, help: "label selector, such as app=web,tier!=cache")
@@ -152,10 +153,11 @@ struct ObjectDeletion {
   private func delete(_ key: ObjectKey) async throws -> StoredObject? {
     for _ in 0..<Self.attemptsMax {
       let namespace = key.namespace.isEmpty ? [] : [ObjectKey(.namespace, name: key.namespace)]
-      let view = try await access.viewWithParams(
+      var view = try await access.viewWithParams(
         of: [key] + namespace + [key.kind.custom?.definition.object.objectKey].compactMap { $0 },
         below: ObjectRegistry.ruleCollections.map(\.prefix))
       guard let object = view[key] else { return nil }
+      try await readContents(of: key, into: &view)
       guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
       else { continue }
       for warning in transaction.warnings { complain("Warning: \(warning)") }
@@ -166,6 +168,19 @@ struct ObjectDeletion {
     throw ObjectFailure(
       "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" keeps being "
         + "modified by other clients; try again")
+  }
+
+  /// Reads what would be deleted with a namespace or a definition, because it may be protected.
+  private func readContents(of key: ObjectKey, into view: inout ClusterView) async throws {
+    if key.kind == .namespace {
+      let found = try await access.list(.customResourceDefinition, in: nil, skipsUnreadable: true)
+      for definition in found.objects { _ = view.put(definition) }
+    }
+    for (kind, namespace) in DeletionProtection.contents(of: key, in: view) {
+      for object in try await access.list(kind, in: namespace, skipsUnreadable: true).objects {
+        _ = view.put(object)
+      }
+    }
   }
 
   /// Returns nil if an API server was asked, and has found the step outdated.

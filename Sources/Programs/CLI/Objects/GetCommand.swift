@@ -23,9 +23,20 @@ extension Command {
     flags.declare("ignore-not-found", .boolean, help: "do not fail if an object does not exist")
     flags.declare(
       "show-managed-fields", .boolean, help: "include managedFields in JSON and YAML output")
+    flags.declare(
+      "at", .text, help: "show the objects as they were at this point: \(HistoryQuery.pointHelp)")
+    flags.declareAPIAccess()
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, access, _ in
+    if let values = try? flags.parse(arguments), values.isGiven("at") {
+      return onLoop { try await PastListing(values: values).run(on: $0) }
+    }
+    return ObjectCommand.run(flags, arguments) { values, access, _ in
+      if let flag = ["kubeconfig", "context", "dir"].first(where: values.isGiven) {
+        throw ObjectFailure(
+          "error: --\(flag) only works with --at; otherwise this command reads the store of "
+            + "the cluster in $KEELSON_DIR")
+      }
       var listing = try await ObjectListing(access: access, values: values)
       return try await listing.run()
     }
@@ -134,7 +145,8 @@ struct ObjectListing {
   private mutating func show(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
     switch form {
-    case .json, .yaml: return showDocument(all)
+    case .json, .yaml:
+      return Self.show(all.map(document), isOne: named.objects.count == 1, asYAML: form == .yaml)
     case .name, .table, .wide: break
     }
     guard !all.isEmpty else {
@@ -158,9 +170,8 @@ struct ObjectListing {
     }
   }
 
-  private func showDocument(_ objects: [StoredObject]) {
-    let documents = objects.map(document)
-    let isOne = named.objects.count == 1
+  /// Prints one object, or a List.
+  static func show(_ documents: [JSONValue], isOne: Bool, asYAML: Bool) {
     if isOne, documents.isEmpty { return }
     let value: JSONValue =
       isOne && documents.count == 1
@@ -169,11 +180,7 @@ struct ObjectListing {
         "apiVersion": "v1", "items": .array(documents), "kind": "List",
         "metadata": ["resourceVersion": ""],
       ]
-    showDocument(value)
-  }
-
-  private func showDocument(_ value: JSONValue) {
-    if form == .yaml { return say(value.yaml, terminator: "") }
+    if asYAML { return say(value.yaml, terminator: "") }
     // kubectl indents by four.
     let lines = value.text(.indented).split(byte: "\n", omittingEmptySubsequences: false)
     say(
@@ -243,7 +250,7 @@ struct ObjectListing {
           selector?.matches(object.meta.labels) ?? true
         else { continue }
         switch form {
-        case .json, .yaml: showDocument(document(object))
+        case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: form == .yaml)
         case .name: say(name(of: object, kind))
         case .table, .wide:
           say(table.append([row(object, kind, isMixed: false)]), terminator: "")

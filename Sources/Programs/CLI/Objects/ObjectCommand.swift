@@ -35,7 +35,6 @@ enum ObjectCommand {
     flags.declare(
       "skip-unknown-kinds", .boolean,
       help: "skip objects whose kind the cluster does not support, instead of failing")
-    AdmissionAccess.declareFlags(&flags)
   }
 
   /// Parses the flags, connects and runs `body`; gives kubectl's exit code: 1 for anything wrong.
@@ -53,6 +52,8 @@ enum ObjectCommand {
       complain("error: \(error)\nSee '\(flags.command) --help' for usage.")
     } catch let failure as ObjectFailure {
       complain(failure.message)
+    } catch let failure as BadFlag {
+      complain("error: \(failure.message)")
     } catch let failure as CommandFailure {
       complain("error: \(failure.message)")
       if let hint = failure.hint { complain(hint) }

@@ -1,6 +1,10 @@
 import Base
+import CLICore
 import CommandKit
 import Daemons
+import EventLoop
+import JSON
+import KubeClient
 import Linux
 import NetworkModel
 import Objects
@@ -19,13 +23,11 @@ extension Command {
       "all", .boolean,
       help: "for a pod, also show the scheduler's result for each node: a score or a reason "
         + "for rejection")
-    flags.declare(
-      "scheduler-config", .text,
-      help: "scheduler configuration file (default: the file that this cluster uses)")
+    flags.declareSchedulerFile()
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, access, _ in
-      try await WhyRun(access: access, values: values).run()
+    ObjectCommand.run(flags, arguments) { values, access, loop in
+      try await WhyRun(access: access, values: values, loop: loop).run()
     }
   }
 }
@@ -34,6 +36,7 @@ extension Command {
 private struct WhyRun {
   let access: ObjectAccess
   let values: FlagValues
+  let loop: EventLoop
 
   /// The kinds that are searched for a name without a kind.
   private static let commonKinds: [Kind] = [
@@ -55,13 +58,25 @@ private struct WhyRun {
         code = 1
         continue
       }
-      let explanation = try await access.explanation(of: object, scheduling: try scheduling())
+      let explanation = try await access.explanation(
+        of: object, scheduling: try values.scheduling())
       say(explanation.sentence)
+      if explanation.chain.count > 1, let change = await lastChange(before: object) {
+        say(Report.lastChange(change))
+      }
       if values.boolean("all"), !explanation.details.isEmpty {
         say("\n" + explanation.details, terminator: "")
       }
     }
     return code
+  }
+
+  /// Returns nil on any error, because `why` must also work while no API server runs.
+  private func lastChange(before failing: StoredObject) async -> JSONValue? {
+    guard let directory = access.admission?.folder,
+      let client = try? APIClient(kubeconfig: directory + "/kubeconfig", loop: loop)
+    else { return .none }
+    return try? await LastChange(access: access, client: client).find(for: failing)
   }
 
   private func keys() async throws -> [ObjectKey] {
@@ -85,13 +100,24 @@ private struct WhyRun {
         + "\(namespace); use -n for another namespace, or specify the kind, \(examples)")
   }
 
-  private func scheduling() throws -> SchedulerConfiguration {
+}
+
+extension FlagSet {
+  mutating func declareSchedulerFile() {
+    declare(
+      "scheduler-config", .text,
+      help: "scheduler configuration file (default: the file that this cluster uses)")
+  }
+}
+
+extension FlagValues {
+  func scheduling() throws -> SchedulerConfiguration {
     do {
       let own = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
-      let isOwn = !values.isGiven("scheduler-config") && !values.isGiven("endpoints")
+      let isOwn = !isGiven("scheduler-config") && !isGiven("endpoints")
       return isOwn && Files.exists(own)
         ? try SchedulerConfiguration(file: own)
-        : try values.schedulerConfiguration("scheduler-config")
+        : try schedulerConfiguration("scheduler-config")
     } catch {
       throw ObjectFailure("error: \(error.message)")
     }

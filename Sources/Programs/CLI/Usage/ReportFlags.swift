@@ -17,11 +17,15 @@ extension FlagSet {
     }
     flags.declare(
       "selector", letter: "l", .text, help: "label selector to filter by, such as app=web")
-    flags.declare(
-      "output", letter: "o", .text,
-      help: "output format; the only accepted value is json (default: human-readable text)")
+    flags.declareReportOutput()
     flags.declareAPIAccess()
     return flags
+  }
+
+  mutating func declareReportOutput() {
+    declare(
+      "output", letter: "o", .text,
+      help: "output format; the only accepted value is json (default: human-readable text)")
   }
 }
 

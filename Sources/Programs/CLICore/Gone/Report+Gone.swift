@@ -31,15 +31,6 @@ extension Report {
     }
   }
 
-  /// Spells control characters out, so that a pod's output cannot command the reader's terminal.
-  private static func printable(_ text: String) -> String {
-    text.unicodeScalars.reduce(into: "") { printed, scalar in
-      guard scalar.properties.generalCategory == .control, scalar != "\n", scalar != "\t" else {
-        return printed.unicodeScalars.append(scalar)
-      }
-      printed += (scalar.value < 16 ? "\\x0" : "\\x") + String(scalar.value, radix: 16)
-    }
-  }
 }
 
 extension GonePod {

@@ -1,0 +1,77 @@
+import APIServerCore
+import Base
+import CommandKit
+import JSON
+import KubeClient
+import KubeClientCore
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Finds the last change by a user before an object began to fail, for `keelson why`.
+struct LastChange {
+  let access: ObjectAccess
+  let client: APIClient
+
+  private static let objectsMax = 32
+
+  /// Searches the object, the owners of its first failing pod, and that pod's configuration.
+  func find(for object: StoredObject) async throws -> JSONValue? {
+    let pod = try await firstFailingPod(of: object)
+    var related = try await withOwners(object)
+    if let pod {
+      let namespace = pod.meta.namespace
+      related +=
+        try await withOwners(pod) + PodSources.allKeys(of: CoreV1.Pod(pod).spec, in: namespace)
+      related +=
+        pod.pod?.claims.map { ObjectKey(.persistentVolumeClaim, namespace: namespace, name: $0) }
+        ?? []
+    } else if !object.meta.namespace.isEmpty, object.json["spec"]?["template"] != nil {
+      // Admission may be refusing its pods.
+      related += [Kind.resourceQuota, .limitRange].map {
+        ObjectKey($0, namespace: object.meta.namespace, name: "")
+      }
+    }
+    var query = HistoryQuery(client: client, parameters: ["limit": "1", "controllers": "false"])
+    // Timestamps in a status are rounded down to seconds.
+    query.parameters["until"] = pod.map { Self.onset(of: $0).adding(seconds: 1).rfc3339 }
+    var (found, seen) = ([JSONValue](), Set<ObjectKey>())
+    for key in related.prefix(Self.objectsMax) where seen.insert(key).inserted {
+      query.parameters.merge([
+        "resource": key.kind.qualifiedPlural, "namespace": key.namespace, "name": key.name,
+      ]) { $1 }
+      do {
+        found += try await query.send(.changes, timeout: .seconds(2))["items"]?.array ?? []
+      } catch let failure as APIFailure where failure.status == 404 {}
+    }
+    return found.max { $0["revision"]?.int64 ?? 0 < $1["revision"]?.int64 ?? 0 }
+  }
+
+  private static func onset(of pod: StoredObject) -> WallTime {
+    pod.pod?.readySince ?? pod.meta.creationTime ?? WallTime(milliseconds: 0)
+  }
+
+  private func firstFailingPod(of object: StoredObject) async throws -> StoredObject? {
+    guard !object.meta.isBeingDeleted else { return nil }
+    if object.pod != nil { return object }
+    guard object.json["spec"]?["selector"] != nil else { return nil }
+    let selector = object.selector
+    return try await access.list(.pod, in: object.meta.namespace).objects.filter {
+      selector.matches($0.meta.labels) && $0.pod?.isReady == false && $0.pod?.phase != .succeeded
+        && !$0.meta.isBeingDeleted
+    }.min { Self.onset(of: $0) < Self.onset(of: $1) }
+  }
+
+  private func withOwners(_ object: StoredObject) async throws -> [ObjectKey] {
+    var (keys, next) = ([ObjectKey](), Optional(object))
+    while keys.count < 4, let current = next.take(), let key = current.objectKey {
+      keys.append(key)
+      if let owner = current.meta.controller,
+        let kind = Kind.kept(apiVersion: owner.apiVersion, name: owner.kind)
+      {
+        next = try await access.object(ObjectKey(kind, namespace: key.namespace, name: owner.name))
+      }
+    }
+    return keys
+  }
+}

@@ -1,0 +1,86 @@
+import APIServerCore
+import Base
+import CLICore
+import CommandKit
+import EventLoop
+import JSON
+import KubeClient
+import KubeClientCore
+import Objects
+
+/// Prints earlier versions of objects, for `keelson get --at`.
+struct PastListing {
+  let values: FlagValues
+
+  func run(on loop: EventLoop) async throws -> Int32 {
+    for flag in ["watch", "endpoints", "show-managed-fields"] where values.isGiven(flag) {
+      throw BadFlag("--\(flag) cannot be combined with --at")
+    }
+    guard let point = values.givenText("at") else { throw BadFlag("--at must not be empty") }
+    let (selector, subjects) = (try CommandKit.selector(values.text("selector")), try subjects())
+    var query = HistoryQuery(
+      client: try values.historyClient(loop: loop), parameters: ["at": point])
+    if !values.boolean("all-namespaces") {
+      query.parameters["namespace"] =
+        values.isGiven("namespace") ? values.text("namespace") : query.client.context.namespace
+    }
+    var items: [JSONValue] = []
+    for subject in subjects {
+      (query.parameters["resource"], query.parameters["name"]) = subject
+      do {
+        let response = try await query.send(.objects)
+        // A duration would mean a later point in the next request.
+        query.parameters["at"] = response.text("revision")
+        items += response.at("items").elements
+        for warning in response.texts("warnings") { complain(Report.line("Warning: \(warning).")) }
+      } catch let failure as APIFailure
+        where failure.status == 404 && values.boolean("ignore-not-found")
+      {}
+    }
+    items.removeAll {
+      selector?.matches(ObjectMeta(of: $0["content"]?.object ?? JSONObject()).labels) == false
+    }
+    try show(items, isOne: subjects.count == 1 && query.isOfOneObject)
+    return 0
+  }
+
+  private func subjects() throws -> [(resource: String, name: String?)] {
+    let usage = BadFlag(
+      "expected KIND[,KIND...], KIND NAME... or KIND/NAME...; names cannot be combined with -A")
+    guard let first = values.operands.first else { throw usage }
+    if values.operands.count == 1, !first.contains(byte: "/") {
+      let all = ResourceTable.kubernetes.resources.filter {
+        $0.isKept && $0.categories.contains("all")
+      }
+      return first.split(byte: ",").flatMap { $0 == "all" ? all.map(\.kind.plural) : [String($0)] }
+        .map { ($0, nil) }
+    }
+    let references =
+      first.contains(byte: "/")
+      ? values.operands : values.operands.dropFirst().map { "\(first)/\($0)" }
+    return try references.map {
+      guard let (kind, name) = $0.split(atFirst: "/"), !name.isEmpty,
+        !values.boolean("all-namespaces")
+      else { throw usage }
+      return (String(kind), String(name))
+    }
+  }
+
+  private func show(_ items: [JSONValue], isOne: Bool) throws {
+    switch values.text("output") {
+    case "json", "yaml":
+      ObjectListing.show(
+        items.map { $0.at("content").sorted }, isOne: isOne, asYAML: values.text("output") == "yaml"
+      )
+    case "name": for item in items { say(Report.line(item.text("object"))) }
+    case "", "wide":
+      if items.isEmpty, !values.boolean("ignore-not-found") { complain("No resources found.") }
+      say(
+        Report.versions(
+          items, showsNamespaces: values.boolean("all-namespaces"),
+          showsHeading: !values.boolean("no-headers")),
+        terminator: "")
+    case let other: throw BadFlag("--output: expected wide, json, yaml or name, not \"\(other)\"")
+    }
+  }
+}
