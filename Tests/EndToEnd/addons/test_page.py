@@ -65,6 +65,18 @@ class Shop(page_rig.BrowserCase):
         self.page.wait("aside .explanation", "deployment/web has 2 of 2 pods available")
         self.look("details")
 
+    def test_history_shows_changes_with_diffs_and_events(self):
+        self.kubectl("create", "configmap", "banner", "--from-literal=text=Welcome")
+        self.patch("banner", {"data": {"text": MARKUP}}, "configmaps")
+        self.show("history")
+        self.page.wait(".history", "kubernetes-admin updated configmap/banner")
+        self.page.wait(".history del", "Welcome")
+        self.assert_stays_text(".history ins")
+        self.page.wait(".history", "FailedScheduling")
+        self.look("history")
+        self.show("history", show="all")
+        self.page.wait(".history", "controller/deployment created replicaset.apps/web-")
+
     def test_details_open_for_other_kinds(self):
         for reference, text in (("Node//n1", "node/n1 is ready"),
                                 (self.reference("Service", "db"), "1 ready endpoint"),

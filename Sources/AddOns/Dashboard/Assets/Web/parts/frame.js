@@ -55,7 +55,7 @@ function menu(current) {
       icon(view.icon),
       h("span", {}, view.title),
       count > 0 && h("span.count", {}, count),
-      h("kbd", { "aria-hidden": true }, (index + 1) % 10));
+      h("kbd", { "aria-hidden": true }, view.key ?? (index + 1) % 10));
   };
   return h("nav", { "aria-label": "Views" },
     VIEWS.map(entry),

@@ -35,7 +35,7 @@ export function listenToKeyboard() {
 export function showKeys() {
   const keys = (...names) => names.map((name) => h("kbd", {}, name));
   const content = facts(
-    [[keys("0"), "–", keys("9")], "Go to a view"],
+    [[keys("0"), "–", keys("9", "t")], "Go to a view"],
     [keys("←", "↓", "↑", "→"), "Move between items (also h j k l)"],
     [keys("Enter"), "Open the details"],
     [keys("Esc"), "Close the details or clear the filter"],
@@ -54,7 +54,7 @@ function actionOf({ key, target }) {
     const next = !target.closest(".log") && neighbourOf(target, DIRECTIONS[key]);
     return next && (() => next.focus());
   }
-  const view = /^\d$/.test(key) && VIEWS[(Number(key) + 9) % 10];
+  const view = /^\d$/.test(key) ? VIEWS[(Number(key) + 9) % 10] : VIEWS.find((v) => v.key === key);
   return view ? () => openView(view) : SHORTCUTS[key];
 }
 

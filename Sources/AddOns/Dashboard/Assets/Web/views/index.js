@@ -4,6 +4,7 @@
 // It may have `count`, which gives a number for its entry in the menu.
 
 import { certificatesView } from "./certificates.js";
+import { historyView } from "./history.js";
 import { logsView } from "./logs.js";
 import { metricsView } from "./metrics.js";
 import { pipelinesView } from "./pipelines.js";
@@ -16,5 +17,5 @@ import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
-  pipelinesView, statusView,
+  pipelinesView, statusView, historyView,
 ];
