@@ -426,6 +426,7 @@ with code 1.
 | `configuration` | A pod reads a ConfigMap and a Secret as environment variables. With containers, a mounted file is also updated in a running pod. |
 | `storage` | A file on a persistent volume remains after its pod is deleted. Requires containers. |
 | `batch` | An Indexed Job divides a calculation among four pods. |
+| `undo` | A deleted namespace is restored, with the file on its volume. Requires containers. |
 
 To see a failover, run `keelson up --demo`, which kills the active scheduler and the store's leader.
 
@@ -1953,6 +1954,7 @@ Each host of a multi-host cluster runs a host agent, the process named `keeper`.
 | `/cluster/authorities` | The certificate authorities (CAs), with encrypted private keys | Control plane hosts | Host agents |
 | `/join-tokens/<id>` | Leased: a join token's roles and the hash of its secret | `keelson token` | Host agents on control plane hosts |
 | `/page/{links,sessions}/<hash>` | Leased: the credentials of a dashboard login link or session, encrypted with that link's or session's secret | API servers | API servers |
+| `/history/key`, `/history/purges/<key>` | The encryption key of the cluster history, and the objects whose history was purged | API servers | API servers |
 
 """#),
   ManualPage(topic: "workloads", aliases: ["daemonsets"], chapter: "Workloads", title: "Workloads", text: #"""
@@ -2043,6 +2045,7 @@ changes, when a pod runs for 30 minutes, or when you delete the failed pod.
 | Page | Covers |
 |---|---|
 | `apply` | Apply, list and delete objects without kubectl or an API server |
+| `plan` | Predict which pods restart or stay Pending before you apply manifests |
 | `pods` | Pod lifecycle, waiting reasons, readiness, and pods that run without containers |
 | `containers` | Security contexts, resource requests and limits, and probes |
 | `runtimes` | Run containers with runc, crun or another OCI runtime |
@@ -2125,6 +2128,50 @@ changes.
 
 `keelson apply` does not support `--dry-run`, `--prune`, or downloading manifests through an HTTP proxy. `keelson get`
 does not support `-o jsonpath` or `--show-labels`. Use kubectl for these features.
+
+"""#),
+  ManualPage(topic: "plan", aliases: [], chapter: "Workloads", title: "Predict the effect of manifests", text: #"""
+# Predict the effect of manifests
+
+`keelson plan` shows what `keelson apply` or `kubectl apply` would do, and writes nothing. It applies the manifests to a
+copy of the cluster's state, and runs the real admission rules, controllers and scheduler on that copy.
+
+```sh
+keelson plan -f manifests/
+keelson plan -k overlays/production --server-side -o json
+```
+
+```text
+update deployment.apps/web -n shop
+    ~ spec.template.spec.containers[web].image: "web:1.4" -> "web:1.5"
+update service/api -n shop
+    ~ spec.selector.app: "api" -> "apy"
+
+Pods:
+  deployment.apps/web -n shop: 2 restarted (stops web-5dc566f68c-52h9d, web-5dc566f68c-x7k2p)
+
+Problems:
+  service/api -n shop: loses all of its endpoints
+
+Not predicted:
+  whether new containers start and pass their probes; the plan assumes that they do
+```
+
+| Section | Contents |
+|---|---|
+| Pods | For each workload, the pods that are restarted, stopped or started, including preempted pods of other workloads |
+| Warnings | Warnings from admission, and Services that have no endpoints during the rollout |
+| Problems | Manifests and pods that validation, a policy or a quota refuses; pods that fit on no node, or lack a ConfigMap or Secret; Services that lose all endpoints |
+| Not predicted | What else the result depends on: webhooks, which are not called, operators, autoscalers, CronJobs, and outside schedulers and provisioners |
+
+The exit code is 1 if there is a problem. Like `keelson apply`, the command reads the store directly, so run it on a control
+plane host (`keelson help apply`).
+
+## Limits
+
+- The plan shows one possible order of events. If workloads compete for the last free space, or only some of a
+  workload's pods are stopped, the cluster can choose other pods.
+- The plan stops after 100,000 simulated writes, and says so.
 
 """#),
   ManualPage(topic: "pods", aliases: [], chapter: "Workloads", title: "Pod lifecycle", text: #"""
@@ -2951,8 +2998,16 @@ free.
 
 | You delete | Reclaim policy `Delete` (default) | Reclaim policy `Retain` |
 |---|---|---|
-| The PVC | The PersistentVolume and its data are deleted | The PersistentVolume becomes `Released` and keeps its data |
+| The PVC | The PersistentVolume is deleted, and its data after 24 hours | The PersistentVolume becomes `Released` and keeps its data |
 | The released PersistentVolume | Not applicable | The data stays on disk, and you can create a `local` PersistentVolume for its path |
+
+Until then, `keelson undo pvc/NAME` recovers the PVC with its data (`keelson help undo`). The node keeps the data under
+`volumes/.deleted`. It removes the oldest data early if a volume needs the space, or if less than 1 GiB is free (10% on a
+small disk). It removes all of it before it evicts a pod for disk space. To change the time, use
+`keelson up --agent-flag deleted-volume-retention=72h`; `0` removes data at once.
+
+The recovered PVC has the annotation `keelson.dev/recover-volume`, which names the deleted volume. It works only for a PVC
+with the same namespace and name. If the data is gone, remove the annotation to get an empty volume.
 
 To reuse a `Released` volume, remove its `claimRef` and create a PVC with `volumeName` set to the volume's name. To
 delete the volume and its data, change its reclaim policy to `Delete`.
@@ -6689,7 +6744,7 @@ Each role can also read the keys that it can write.
 | `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, and individually granted keys | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat`, `/network/wireguard/{cn}` |
 | `controller-manager` | `/election/` | All resource types under `/registry/`; `/nodes/`, `/network/`, `/allocations/`; its controllers' keys under `/election/` |
 | `scheduler` | `/election/`, Nodes, Namespaces, LimitRanges, ResourceQuotas, PriorityClasses, RuntimeClasses, StorageClasses, webhook configurations, admission policies and their bindings | Pods, PersistentVolumeClaims, PersistentVolumes, PodDisruptionBudgets, Events; the schedulers' keys under `/election/` |
-| `apiserver` | `/election/`, `/nodes/`, `/network/policy/` | `/registry/`, `/allocations/`, `/page/` |
+| `apiserver` | `/election/`, `/nodes/`, `/network/policy/` | `/registry/`, `/allocations/`, `/page/`, `/history/` |
 
 """#),
   ManualPage(topic: "operations", aliases: [], chapter: "Operations", title: "Operate a cluster", text: #"""
@@ -6821,6 +6876,7 @@ the directory, and `rm -r` would delete their files too.
 | `registries.yaml` | Optional registry mirrors and credentials: `keelson help images` |
 | `scheduler.yaml` | Optional scheduler profiles and weights: `keelson help scheduler` |
 | `addons` | Settings and data of add-ons: `keelson help addons` |
+| `history` | The changes of the last 7 days: `keelson help history` |
 | `logs` | Component logs |
 | `cluster.json` | Saved configuration: store members, nodes, ports, and node and network settings |
 | `client.json` | Store endpoints and client certificate paths. Read by `keelson store`, `apply`, `get`, `delete`, `why` and standalone controllers (`keelson help sidecars`). |
@@ -6845,6 +6901,8 @@ the directory, and `rm -r` would delete their files too.
 | `nodes` | Node labels, reserved resources, eviction, shutdown, reboot and failure |
 | `logging` | Container log files, log rotation and log collectors |
 | `why` | Find out why a pod, workload or deletion is stuck |
+| `history` | What changed, who changed it, and earlier versions of objects |
+| `undo` | Revert changes, restore deleted objects and namespaces, and protect objects from deletion |
 | `gone` | Last log lines, exit codes and peak usage of deleted pods |
 | `top` | Requested, used and free resources |
 | `kubelet-api` | Read metrics, pods and logs from port 10250 of a node |
@@ -7888,7 +7946,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.10`.
+node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.11`.
 
 ## Version skew policy
 
@@ -8602,6 +8660,9 @@ the pod admission checks itself, so it needs no running API server, scheduler or
 `keelson why` exits with code 0 if it prints an explanation, even for an unhealthy object. It exits with code 1 if the
 object does not exist. To inspect a pod that was already deleted, see `keelson help gone`.
 
+For a failing object, a second line names the last change by a user before the failure began (`keelson help history`). It
+considers the object, its owners, and the ConfigMaps, Secrets and PVCs of its first failing pod.
+
 ## Checks for each kind
 
 | Object | Checks |
@@ -8658,6 +8719,176 @@ use another file, set `--scheduler-config`.
   the host where you run the command.
 - `keelson why` and `keelson get` read directly from the store, and do not use a kubeconfig. Run them on a control plane
   host. On a worker node or another machine, use `kubectl describe` and `kubectl get`.
+
+"""#),
+  ManualPage(topic: "history", aliases: [], chapter: "Operations", title: "See what changed and who changed it", text: #"""
+# See what changed and who changed it
+
+Keelson records every change to the objects that users declare, and keeps it for 7 days. To revert changes, see
+`keelson help undo`.
+
+```sh
+keelson history --since 1h                    # all changes that you may read; narrow them with -n, --user or a kind
+keelson history deploy/web                    # one object, with every changed field
+keelson get deploy/web --at 30m -o yaml       # the object as it was, even if it has been deleted
+keelson diff --from 2h --to 1h -n shop        # the difference between two states
+keelson blame deploy/web                      # who last set each field
+```
+
+```text
+REVISION   TIME                   USER    CLIENT            ACTION
+412        2026-12-31T09:12:40Z   ci      Helm/4.2.0        created
+977        2026-12-31T10:03:18Z   alice   kubectl/v1.36.4   updated
+    ~ spec.template.spec.containers[web].image: "web:1.4" -> "web:1.5"
+```
+
+A point in time is a duration before now (`90m`, `2d`), an RFC 3339 time (`2026-12-31T10:00:00Z`), or a store revision
+(`977`). `--since 977` starts after that revision. These commands connect to the API server with your kubeconfig, and
+accept `-o json`. `keelson why` names the last change before a failure, and the dashboard has a timeline.
+
+## What is recorded
+
+Every field except `status` and `metadata.managedFields` is recorded, also for custom resources. After a
+CustomResourceDefinition is deleted, name its kind as `PLURAL.GROUP`. These objects are not recorded:
+
+- Pods, Endpoints and EndpointSlices that a controller manages. If a user deletes such a pod, that is recorded.
+- Events, Leases, ControllerRevisions, IPAddresses, VolumeAttachments, CSINodes, CSIStorageCapacities and ResourceSlices.
+
+| Writer | USER | CLIENT |
+|---|---|---|
+| An API client | The authenticated user | The first word of its `User-Agent`, and who impersonated the user, if anybody did |
+| A built-in controller | The process, such as `controller-manager-1` | Such as `controller/deployment`; `--no-controllers` hides these |
+| `keelson apply` or `keelson delete` | The store user, usually `root` | `keelson` |
+| A direct write to the store | The store user | `<unknown>` |
+
+The action `deleted` is the request to delete an object. If finalizers or a grace period delay the deletion, `removed`
+follows. `finished` means that a Job or a pod has completed or failed.
+
+## Permissions and Secrets
+
+The history of one object requires the permission to `get` it. A list contains only the kinds and namespaces that you may
+`list`. A RoleBinding gives access only to changes since its namespace was created, so only a ClusterRoleBinding gives
+access to a deleted namespace, even after it has been restored.
+
+Diffs show which keys of a Secret changed, but not their values. `keelson get secret NAME --at TIME -o yaml` shows the
+values. On disk, the content of every object is encrypted with AES-256-GCM; object names and user names are not. The key is
+in the store, at `/history/key`, so `keelson help encryption` protects it.
+
+To erase a leaked value, first change or delete the object. Then erase all versions but the current one:
+
+```sh
+keelson history secret/db --purge
+```
+
+This requires the verb `purge` on the object, through a ClusterRoleBinding such as one for `cluster-admin`. The history
+shows who purged it. An API server that is stopped erases its copy when it starts. The store keeps old values until its
+next compaction, for up to ten minutes. Backups and other objects, such as Helm's release Secrets, are not changed.
+
+## Storage and gaps
+
+Each API server keeps a complete copy under `history/` in the cluster directory. The copy does not count towards the
+store's quota, and compaction does not affect it. Set the limits with `keelson up --apiserver-flag NAME=VALUE`:
+
+| Flag | Meaning | Default |
+|---|---|---|
+| `history-retention` | How long changes are kept; `0` stops recording, and leaves the files | `7d` |
+| `history-max-size` | Disk space, but at most a tenth of the disk; above it, the oldest changes expire early | `1Gi` |
+
+The current version of an object never expires. The metrics `keelson_history_bytes` and `keelson_history_failing` show the
+size, and whether recording fails, for example on a full disk. Writes to the cluster never wait for the history.
+
+After an outage, an API server reads the changes that it missed from the store. If the store has compacted them, or the
+host is new, it copies them from another API server. Otherwise the history has a gap, as it does after a restore.
+`keelson history` shows the gap, and then its net changes with the user `<unknown>`. `get --at` and `diff` refuse a point
+inside a gap.
+
+A corrupted file is also shown as a gap. To copy the history from another API server instead, remove the server's directory
+and restart the server. Files that belong to another store are moved to a `before-...` subdirectory, which you can delete.
+
+In a manual setup, pass `--history-dir` and `--history-peers` to `keelson apiserver`. Its store certificate needs the role
+`apiserver` (`keelson help roles`).
+
+## API
+
+The routes `changes`, `objects`, `diff` and `blame` take the parameters `resource`, `namespace` and `name`, and those that
+are named like the flags above:
+
+```sh
+kubectl get --raw '/apis/history.keelson.dev/v1/changes?resource=deployments&since=1h'
+```
+
+## Limits
+
+- Backups do not contain the history.
+- The size limit is shared by all namespaces, so one busy writer shortens the history of all. The history therefore does
+  not replace an audit log (`keelson help audit`).
+- One request can read at most 64 MiB of objects.
+- While store members of an earlier release run, changes can have the user `<unknown>`, or the API server's name.
+
+"""#),
+  ManualPage(topic: "undo", aliases: [], chapter: "Operations", title: "Undo changes and deletions", text: #"""
+# Undo changes and deletions
+
+`keelson undo` reverts changes from the history (`keelson help history`). It shows a preview and asks before it writes.
+`--yes` skips the question, and `--dry-run` stops after the preview.
+
+```sh
+keelson undo deploy/web                       # the last change of this object by a user
+keelson undo namespace/shop                   # after a deletion: the namespace, its objects and its local volumes
+keelson undo -n shop --since 30m              # all changes by users in a namespace
+keelson undo --user alice --since 10m         # one user's changes, such as a Helm upgrade
+keelson undo --revision 977                   # one change from keelson history
+keelson undo --id 1204                        # an earlier undo; each undo prints its ID
+```
+
+Undoing an update restores the fields that it changed. Undoing a creation deletes the object. Undoing a deletion also
+restores what was deleted with the object: the contents of a namespace, the objects of a CustomResourceDefinition, and
+dependents. Other changes by built-in controllers are not reverted, because the controllers follow the restored objects.
+
+The writes are ordinary API requests with your credentials, so they pass authorization and admission. Objects that you may
+not read are left out. The exit code is 1 if anything else could not be undone.
+
+## Conflicts
+
+Later changes to other fields are kept. The undo refuses to start if somebody else, or a controller such as the
+autoscaler, has since changed one of the same fields. It also refuses to delete an object that somebody else has changed or
+a namespace that has other objects, and to replace an object that was deleted or created again. `--force` overrides this.
+
+## Interruptions
+
+An undo is not atomic. If it is interrupted, or a write is refused, run the same command again within a day. It
+continues with the same ID, and `--since` means the same point as in the first run.
+
+Repeating a finished undo changes nothing, with one exception. For `KIND/NAME` alone, an update or a deletion by the undo
+is now the last change, so it is reverted in turn.
+
+## Restored objects
+
+A restored object has a new UID and creation time. Owner references and the field managers of server-side apply are restored.
+
+| Object | Result |
+|---|---|
+| Finished Job or pod | Not created again. A Job that had not finished starts from the beginning. |
+| Pods, ReplicaSets and Jobs of a controller | Left to the controller. `kubectl rollout history` starts again. |
+| Service | Keeps its cluster IP and node ports, if they are still free |
+| ServiceAccount | Tokens that were issued for the old one stay invalid |
+| PVC with a local volume | Gets its data back for 24 hours (`keelson help storage`). If the data is gone, the undo says so, and the PVC stays `Pending`. |
+| PVC with a retained or static volume | Is bound to that volume again, if you may update the PersistentVolume |
+| PVC whose CSI volume was deleted | Gets an empty volume; the preview says so |
+
+An undo does not revert changes to the files in a volume, or anything outside the cluster. For those, see
+`keelson help backups`.
+
+## Protect an object from deletion
+
+```sh
+kubectl annotate pvc data keelson.dev/protected=true
+```
+
+Until you remove the annotation or set it to `false`, nobody can delete the object, its namespace or its
+CustomResourceDefinition. If its owner is deleted, the object stays. Evictions and built-in controllers can still delete
+a protected pod. The annotation prevents mistakes; anybody who may update the object can remove it, and
+`keelson store del` ignores it.
 
 """#),
   ManualPage(topic: "gone", aliases: [], chapter: "Operations", title: "View logs and exit codes of deleted pods", text: #"""
@@ -8923,6 +9154,7 @@ keelson dashboard --kubeconfig ada.yaml    # sign in as another user
 | `8` | Certificates | The certificates and CAs on the API server's host, and the days until they expire |
 | `9` | Pipelines | The latest release of each pipeline: its commit, its stage durations, and the log lines of a failure |
 | `0` | Status | The findings of `keelson status` with their fixes, and the state of each host |
+| `t` | History | A timeline of changes with their users and diffs, together with events |
 
 Use the arrow keys to move between items, and Enter to open the details of an object. Press `/` to filter, `n` to select a
 namespace, and `?` to list all shortcuts. In the details panel, you can scale or restart a workload, or delete a pod.
@@ -9054,6 +9286,7 @@ The flags of `keelson apiserver` have the same names as those of kube-apiserver.
 | `--audit-policy-file`, `--audit-log-*` | Audit logging: `keelson help audit` |
 | `--max-requests-inflight`, `--max-mutating-requests-inflight` | Concurrency: see "API Priority and Fairness" |
 | `--tls-min-version`, `--tls-cipher-suites` | Minimum TLS version, such as `VersionTLS13`, and allowed ciphers; for node agents, set the same flags with `--agent-flag` |
+| `--history-retention`, `--history-max-size` | Cluster history: `keelson help history` |
 | `--request-timeout`, `--log-level` | Request timeout and log verbosity |
 
 Values that you pass with `keelson up --apiserver-flag` persist across restarts. Passing `--apiserver-flag` in a later
@@ -11447,7 +11680,7 @@ AddOns        Monitoring*  PromQL  Dashboard  Delivery* (registry, builds, pipel
 DataPlane     NodeAgent* (pods)  ImageStore*  NodeNetwork* (Services, DNS, Ingress, policies)
 ControlPlane  APIServer*  ReconcilerRuntime*  Reconcilers (and the scheduler)
               Registry (writes as transactions)  ObjectRules (defaults, validation)
-              ReconcilerKit (views, plans, admission)
+              ReconcilerKit (views, plans, admission)  ClusterHistory (history and undo)
 Kubernetes    Objects (and their typed views)  Schemas (CRDs, managed fields, tables)  CEL
               NetworkModel  PodHistory  KubeClient*
 Store         StoreServer*  StoreClient*  StoreCommands  KVStore  WAL  Raft  EtcdAPI
@@ -11588,6 +11821,15 @@ so that clients can resume watches.
   its data obsolete.
 - **Watchers that have fallen behind share one scan of the revision history.** Separate scans would be wasteful:
   thousands of nodes can fall behind at once, and each needs only a few records.
+
+### History
+
+- **The store records the author of each revision.** A transaction can name its client, and one from an API server also the
+  user. A watch can ask for both (`WriteOrigin`). The author is therefore committed with the change, even with a deletion.
+- **Each API server records the history in its own files.** In the store, the history would count towards the quota and
+  enlarge every snapshot. All servers read the same revisions, so their copies agree without a consensus protocol.
+- **The server plans an undo, and the client writes it.** The writes then need no authorization or admission code of their
+  own. Their `User-Agent` identifies the undo, so the history is all that is needed to resume or revert it.
 
 ### API and admission
 
@@ -12316,6 +12558,7 @@ keelson simulate --story disruption --first 7 --seeds 1 --verbose    # run one s
 | `workloads` | The same faults as `control-plane`, with one controller tested in each run | The invariants, intermediate states and final state of that controller |
 | `pod-life` | A kill or power loss after each operation of the node agent and pod supervisor; eviction; shutdown | Containers keep running, no container starts twice, and no resources leak |
 | `lifecycle` | A kill or power loss after each step of `init`, `join`, a removal, a CA rotation, an upgrade or a restore; partitions; clock jumps | Repeating the command finishes it; one store has a quorum, and all acknowledged writes; hosts, members and CAs agree; an upgrade keeps the quorum |
+| `history` | Kills, power losses, failed syncs, lost and corrupted files, and compactions | Each API server's history has the exact state at every revision, or reports a gap |
 
 `keelson simulate --scenario workloads` runs a separate simulation for each controller that it covers. To run only one
 of these simulations, pass its name to `--story`. To simulate another controller, write a type that conforms to
