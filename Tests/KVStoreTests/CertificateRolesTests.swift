@@ -39,6 +39,20 @@ private func guarded() throws -> Store {
 }
 
 @Suite struct `Certificate roles` {
+  @Test func `only an API server can name the user of a write`() throws {
+    let store = try guarded()
+    store.watch(WatchCreateRequest(key: "/logs/a", withOrigin: true))
+    store.watch(WatchCreateRequest(key: "/logs/a"), stream: 2)
+    let put = RequestOp(request: .put(PutRequest(key: "/logs/a")))
+    for roles: [Bytes] in [["writer"], ["writer", "apiserver"]] {
+      store.identity = ClientIdentity(commonName: "process", organizations: roles)
+      _ = try store.transaction(TxnRequest(success: [put], client: "tool\0bob", apiUser: "alice"))
+    }
+    let origins = store.pump().mapValues { $0.flatMap(\.events).map(\.origin) }
+    #expect(origins[1] == ["process\0tool\0", "process\0tool\0alice"])
+    #expect(origins[2] == ["", ""])
+  }
+
   @Test func `a misspelled member is named in words`() {
     let text = document.text.replacing(#""prefix""#, with: #""prefx""#, maxReplacements: 1)
     let error = #expect(throws: CertificateRolesError.self) {

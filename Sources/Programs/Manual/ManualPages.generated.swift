@@ -3002,7 +3002,7 @@ free.
 | The released PersistentVolume | Not applicable | The data stays on disk, and you can create a `local` PersistentVolume for its path |
 
 Until then, `keelson undo pvc/NAME` recovers the PVC with its data (`keelson help undo`). The node keeps the data under
-`volumes/.deleted`. It removes the oldest data early if a volume needs the space, or if less than 1 GiB is free (10% on a
+`volumes/.deleted`. It removes the oldest data early if a volume or a backup needs the space, or if less than 1 GiB is free (10% on a
 small disk). It removes all of it before it evicts a pod for disk space. To change the time, use
 `keelson up --agent-flag deleted-volume-retention=72h`; `0` removes data at once.
 
@@ -7057,6 +7057,7 @@ An `info` finding does not affect the exit code. The IDs do not change between r
 | `StoreAlmostFull` | The store uses at least 80% of its quota |
 | `StoreNoSpace`, `StoreCorrupt`, `StoreAlarm` | The store has the alarm NOSPACE, CORRUPT or another alarm |
 | `UnreadableKeys` | The API server cannot decode some keys in the store |
+| `HistoryFailing` | An API server has been unable to record the cluster history for 20 s |
 | `DiskAlmostFull`, `DiskFull` | Free space is below both 10% and 1 GiB, or below both 1% and 64 MiB |
 | `APIServerDown`, `ControllerManagerDown`, `SchedulerDown`, `HostAgentDown`, `NodeAgentDown`, `ProxyDown`, `DNSDown`, `AddOnDown` | The component is not running, not ready, not responding or crash looping |
 | `VirtualIPDown`, `VirtualIPConflict` | The API virtual IP does not respond, or several hosts hold it |
@@ -8794,8 +8795,8 @@ store's quota, and compaction does not affect it. Set the limits with `keelson u
 | `history-retention` | How long changes are kept; `0` stops recording, and leaves the files | `7d` |
 | `history-max-size` | Disk space, but at most a tenth of the disk; above it, the oldest changes expire early | `1Gi` |
 
-The current version of an object never expires. The metrics `keelson_history_bytes` and `keelson_history_failing` show the
-size, and whether recording fails, for example on a full disk. Writes to the cluster never wait for the history.
+The current version of an object never expires. The metric `keelson_history_bytes` shows the size. Writes to the cluster
+never wait for the history; if recording fails, `keelson status` and the metric `keelson_history_failing` report that.
 
 After an outage, an API server reads the changes that it missed from the store. If the store has compacted them, or the
 host is new, it copies them from another API server. Otherwise the history has a gap, as it does after a restore.

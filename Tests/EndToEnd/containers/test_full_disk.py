@@ -49,6 +49,24 @@ class SmallDisk(test_claims.Case):
         finally:
             lab.run("rm", "-f", str(filler), f"{filler}2")
 
+    def test_a_deleted_volume_is_removed_when_its_space_is_needed(self):
+        def use_and_delete(name, size):
+            directory = self.use(name, size)
+            is_reserved = (directory / "image").exists()
+            self.stop(name)
+            self.delete(name, CLAIMS)
+            self.wait_removed(directory)
+            return self.disk / ".deleted" / directory.name, is_reserved
+
+        first, _ = use_and_delete("first", "64Mi")
+        use_and_delete("never-fits", "8Gi")
+        self.assertTrue(first.exists())
+        second, is_reserved = use_and_delete("second", "64Mi")
+        self.assertEqual((first.exists(), second.exists(), is_reserved), (False, True, True))
+        self.addCleanup((self.disk / "filler").unlink)
+        lab.run("fallocate", "-l", str(os.statvfs(self.disk).f_bavail * 4096 - 8 * MIB), str(self.disk / "filler"))
+        lab.until(lambda: not second.exists(), "the removal on an almost full disk")
+
     def test_a_write_to_a_claim_survives_a_full_disk(self):
         image = self.use("fits") / "image"
         with self.full():

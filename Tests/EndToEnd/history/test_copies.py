@@ -86,3 +86,22 @@ class Retention(CopyCase):
         self.delete("brief", "configmaps")
         lab.until(lambda: self.authors("brief") == ([], None), "the expiry")
         self.assertIn("have expired", self.keelson("history"))
+
+
+@lab.slow(30)
+class FullDisk(CopyCase):
+    flags = ("--runtime", "process")
+
+    def test_status_reports_it_and_recording_continues_without_a_gap(self):
+        directory = f"{self.cluster.folder}/history"
+        self.cluster.down()
+        lab.run("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", directory)
+        self.addCleanup(lab.run, "umount", "--lazy", directory)
+        self.cluster.up()
+        self.keelson("history")
+        lab.run("cp", "/dev/zero", f"{directory}/filler", check=False)
+        self.create(manifest("ConfigMap", "late", data={"padding": "x" * 50_000}))
+        self.assertIn("no space left", self.fails("history"))
+        lab.until(lambda: "history is not being recorded" in self.cluster.keelson("status", check=False).stdout, "the finding")
+        os.remove(f"{directory}/filler")
+        lab.until(lambda: self.authors("late") == ([("created", "kubernetes-admin")], []), lambda: self.authors("late"))

@@ -49,6 +49,7 @@ extension HostHealth {
       registration = .removed
     }
     unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
+    isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
     members = status.members.map(\.probe.health)
     components = Self.components(status, directory)
     nodes = status.nodes.compactMap(\.health)

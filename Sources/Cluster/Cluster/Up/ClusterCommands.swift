@@ -69,7 +69,9 @@ struct ClusterCommands {
   // MARK: - Addresses
 
   /// These flags say where servers are, and so change when a control host comes or goes.
-  static let serverListFlags = ["--endpoints", "--api-servers", "--master", "--target", "--allow"]
+  static let serverListFlags = [
+    "--endpoints", "--api-servers", "--master", "--history-peers", "--target", "--allow",
+  ]
 
   /// The addresses at which members and API servers listen.
   private var hosts: [IPv4Address] {
@@ -218,11 +220,9 @@ struct ClusterCommands {
 
   private func historyFlags(_ server: ClusterAPIServer) -> [String] {
     let directory = ["--history-dir", "\(folder.history)/\(server.name)"]
-    let peers = plan.apiEndpoints(from: .loopback).filter {
-      $0 != IPEndpoint(.loopback, port: server.port)
-    }
-    guard !peers.isEmpty else { return directory }
-    return directory + ["--history-peers", peers.map(\.description).joined(separator: ",")]
+    guard plan.membership != nil || plan.apiServers.count > 1 else { return directory }
+    // The list includes this server, so that the flags stay the same when hosts join.
+    return directory + ["--history-peers", apiServers(at: .loopback)]
       + apiCredentials(of: "api/kubernetes-admin")
   }
 

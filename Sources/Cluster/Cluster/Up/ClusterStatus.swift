@@ -31,6 +31,7 @@ struct ClusterStatus {
     let process: ProcessStatus?
     let state: Readiness
     var unreadableKeys = 0
+    var isHistoryFailing = false
   }
 
   struct Member {
@@ -147,8 +148,11 @@ struct ClusterStatus {
       async let store = probe.state(of: server, check: "/etcd")
       var state = await probe.state(of: server)
       if await store != .ready, state == .ready { state = .notReady("store not reachable") }
-      let count = state == .ready ? try await probe.unreadableKeyCount(of: server) : 0
-      return APIServer(plan: server, process: process, state: state, unreadableKeys: count)
+      var status = APIServer(plan: server, process: process, state: state)
+      if state == .ready {
+        (status.unreadableKeys, status.isHistoryFailing) = try await probe.faults(of: server)
+      }
+      return status
     } catch {
       return APIServer(plan: server, process: process, state: .unreachable("\(error)"))
     }

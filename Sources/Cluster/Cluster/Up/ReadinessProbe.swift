@@ -48,13 +48,16 @@ struct ReadinessProbe: Sendable {
     await state(at: server.url, path: "/readyz" + check)
   }
 
-  /// The number of keys under `/registry/` that the server cannot decode.
-  func unreadableKeyCount(of server: ClusterAPIServer) async throws -> Int {
+  /// Reads the faults that leave an API server ready from its metrics.
+  func faults(of server: ClusterAPIServer) async throws -> (
+    unreadableKeys: Int, isHistoryFailing: Bool
+  ) {
     let response = try await http.send("GET", URL(server.url + "/metrics"), timeout: Self.timeout)
-    let values = response.body.text.split(byte: "\n").compactMap {
-      $0.removingPrefix("keelson_apiserver_unreadable_keys ")
+    let lines = response.body.text.split(byte: "\n")
+    func value(_ name: String) -> Int {
+      lines.lazy.compactMap { $0.removingPrefix(name + " ") }.first.flatMap { Int($0) } ?? 0
     }
-    return values.first.flatMap { Int($0) } ?? 0
+    return (value("keelson_apiserver_unreadable_keys"), value("keelson_history_failing") > 0)
   }
 
   func state(

@@ -57,6 +57,7 @@ public struct Finding: Hashable, Sendable {
     case diskAlmostFull = "DiskAlmostFull"
     case networkProblem = "NetworkProblem"
     case unreadableKeys = "UnreadableKeys"
+    case historyFailing = "HistoryFailing"
     case storeAlmostFull = "StoreAlmostFull"
     case certificateExpiring = "CertificateExpiring"
     case backupFailed = "BackupFailed"

@@ -21,6 +21,12 @@ struct HostCheck {
     guard let report = host.report else { return [withoutReport] + found }
     found += membership(report) + clock + report.disks.compactMap(finding(of:))
     found += certificates(report) + report.components.flatMap { findings(of: $0, report) }
+    if report.isHistoryFailing {
+      found.append(
+        finding(
+          .historyFailing, "the cluster history is not being recorded\(onHost)",
+          fix: "fix the error that 'keelson history' or the API server's log shows"))
+    }
     if report.unreadableKeys > 0 {
       found.append(
         finding(

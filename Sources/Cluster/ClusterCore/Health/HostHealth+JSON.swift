@@ -22,6 +22,7 @@ extension HostHealth {
     reachesStore = json["reachesStore"] == true
     registration = json["registration"]?.string.flatMap(Registration.init) ?? .missing
     unreadableKeys = json["unreadableKeys"]?.amount ?? 0
+    isHistoryFailing = json["isHistoryFailing"] == true
   }
 
   public var json: JSONValue {
@@ -31,6 +32,7 @@ extension HostHealth {
       "hungSupervisorPID": .integer(hungSupervisorPID),
       "holdsAPIAddress": .bool(holdsAPIAddress), "reachesStore": .bool(reachesStore),
       "registration": .string(registration.rawValue), "unreadableKeys": .integer(unreadableKeys),
+      "isHistoryFailing": .bool(isHistoryFailing),
       "members": .array(members.map(\.json)), "components": .array(components.map(\.json)),
       "nodes": .array(nodes.map(\.json)), "disks": .array(disks.map(\.json)),
       "certificates": .array(certificates.map(\.json)),

@@ -19,6 +19,8 @@ public struct HostHealth: Hashable, Sendable {
   public var registration = Registration.registered
   /// The number of keys that the API server cannot decode.
   public var unreadableKeys: Int64 = 0
+  /// Whether an API server cannot record the cluster history.
+  public var isHistoryFailing = false
   public var members: [MemberHealth] = []
   public var components: [Component] = []
   public var nodes: [NodeHealth] = []

@@ -116,7 +116,11 @@ public struct ClusterDirectory: Hashable, Sendable {
     where Files.exists(parent) {
       for owner in try Files.list(parent).sorted() {
         let directory = "\(parent)/\(owner)/\(name)"
-        if Files.exists(directory), try !Files.list(directory).isEmpty { found.append(directory) }
+        // Deleted volumes cannot be recovered without their cluster.
+        if Files.exists(directory), try Files.list(directory).contains(where: { $0 != ".deleted" })
+        {
+          found.append(directory)
+        }
       }
     }
     return found

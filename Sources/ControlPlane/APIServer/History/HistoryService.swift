@@ -16,6 +16,8 @@ final class HistoryService {
   private static let batchBytes = 2 << 20
   private static let pendingBytesMax = 64 << 20
   private static let requestsMax = 64
+  /// Shorter failures are normal during a takeover or an upgrade, and lose nothing.
+  private static let toleratedFailure = Duration.seconds(20)
 
   private let configuration: HistoryConfiguration
   private let store: StoreCaller
@@ -27,6 +29,7 @@ final class HistoryService {
   private let (failing, size): (Gauge, Gauge)
   private var worker: HistoryWorker?
   private var openFailure: String?
+  private var failingSince: Instant?
   private var pending: [HistoryRecorder.Event] = []
   private var pendingBytes = 0
   /// The watch of `/registry/`, unless its events are being dropped.
@@ -126,7 +129,7 @@ final class HistoryService {
       worker.step(events)
     } completion: { [self] outcome in
       isStepping = false
-      failing.set(outcome.failure == nil ? 0 : 1)
+      report(isFailing: outcome.failure != nil)
       size.set(outcome.bytesUsed)
       if !isClosed { outcome.effects.forEach(perform) }
       // A timer may have fired during the step.
@@ -136,18 +139,24 @@ final class HistoryService {
   }
 
   private func openWorker() -> HistoryWorker? {
-    do {
-      worker = try HistoryWorker.open(configuration, loop: loop)
-      openFailure = nil
-    } catch {
-      let reason = "\(configuration.directory): \(error)"
-      if openFailure == nil {
-        logger.warn("cannot record the history; retrying", ["reason": reason])
-      }
-      openFailure = reason
+    var reason: String?
+    do { worker = try HistoryWorker.open(configuration, loop: loop) } catch { reason = "\(error)" }
+    if report(isFailing: worker == nil) { reason = reason ?? "another process has locked it" }
+    reason = reason.map { "\(configuration.directory): \($0)" }
+    if let reason, openFailure == nil {
+      logger.warn("cannot record the history; retrying", ["reason": reason])
     }
-    failing.set(worker == nil ? 1 : 0)
+    openFailure = reason
     return worker
+  }
+
+  /// Updates the metric, and returns whether the failure has lasted too long.
+  @discardableResult
+  private func report(isFailing: Bool) -> Bool {
+    failingSince = isFailing ? failingSince ?? Machine.now() : nil
+    let isLasting = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false
+    failing.set(isLasting ? 1 : 0)
+    return isLasting
   }
 
   private func perform(_ effect: HistoryRecorder.Effect) {

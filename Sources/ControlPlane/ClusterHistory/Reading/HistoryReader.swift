@@ -92,7 +92,9 @@ final class HistoryReader {
     let subject = isByName ? key : ObjectKey(key.kind, namespace: key.namespace, name: "")
     let first = firstReadable[subject] ?? firstReadableRevision(subject)
     firstReadable[subject] = first
-    return entry.revision >= first
+    // A list can find an object missing long after its namespace was deleted.
+    let isMissing = entry.isObserved && entry.operation == .remove
+    return ((isMissing ? index.previous(entry) : nil) ?? entry).revision >= first
   }
 
   /// A RoleBinding gives no access to an earlier namespace of the same name.
@@ -100,7 +102,14 @@ final class HistoryReader {
     let verb = key.name.isEmpty ? "list" : "get"
     if request.allows(AccessAttributes(verb, key.kind, in: nil, name: key.name)) { return 0 }
     guard request.allows(Self.access(verb, key)) else { return .max }
-    return request.view[ObjectKey(.namespace, name: key.scope)]?.createRevision ?? .max
+    guard let namespace = request.view[ObjectKey(.namespace, name: key.scope)] else { return .max }
+    // A restored backup can bring a namespace back after its name was used for another one.
+    let versions = index.versions(from: index.entry(of: namespace.keyBytes))
+    let wasReused = versions.contains {
+      $0.operation == .create && $0.revision > namespace.createRevision
+    }
+    return wasReused
+      ? versions.first(where: \.isObserved)?.revision ?? .max : namespace.createRevision
   }
 
   private static func access(_ verb: String, _ key: ObjectKey) -> AccessAttributes {

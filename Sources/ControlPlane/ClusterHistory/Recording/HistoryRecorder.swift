@@ -43,7 +43,7 @@ public struct HistoryRecorder {
   /// Other keys advance the store's revision too. Without progress, a restart after a quiet period
   /// would find its revision compacted, and report a gap.
   private static let progressInterval = Duration.seconds(30)
-  private static let retryDelays = Backoff(first: .milliseconds(200), longest: .seconds(30))
+  private static let retryDelays = Backoff(first: .milliseconds(200), longest: .seconds(10))
 
   let settings: HistorySettings
   var shared: SharedKeys

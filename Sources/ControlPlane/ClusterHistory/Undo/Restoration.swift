@@ -39,6 +39,10 @@ struct Restoration {
       notes.append("it had finished, so it is not created and run again")
       return
     }
+    if key.kind == .job, deletion.isObserved {
+      problems.append("it may have finished during a gap in the history, so it is not run again")
+      return
+    }
     var restored = AnyKind.Object(DeclaredContent.of(last))
     restored.json.edit("metadata") { $0 = $0.without("uid", "creationTimestamp") }
     restored.metadata.ownerReferences = Self.existing(

@@ -45,7 +45,7 @@ struct DeletedVolumes: Sendable {
   }
 
   /// Removes volumes, oldest first, as long as the condition holds for the volume's age.
-  func removeOldest(while condition: (Duration) throws(Errno) -> Bool) throws(Errno) {
+  private func removeOldest(while condition: (Duration) throws(Errno) -> Bool) throws(Errno) {
     guard !isEmpty else { return }
     try locked { () throws(Errno) in
       let times = try names.map { name throws(Errno) in (try record(of: name)?.time ?? 0, name) }
@@ -65,12 +65,12 @@ struct DeletedVolumes: Sendable {
     }
   }
 
-  /// Removes volumes until `bytes` can be reserved. Removes none if that would not be enough.
-  func makeRoom(toReserve bytes: UInt64) throws(Errno) {
+  /// Removes volumes until the disk has enough space, or none if removing all would not be enough.
+  /// The condition gets the disk, and a number of bytes to count as free.
+  func makeRoom(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
     try removeOldest { _ throws(Errno) in
       let disk = try Files.space(path)
-      return SpaceReservation(disk).bytesMax < bytes
-        && SpaceReservation(disk, freeing: UInt64(DiskUse(of: [path]).bytes)).bytesMax >= bytes
+      return !isEnough(disk, 0) && isEnough(disk, UInt64(DiskUse(of: [path]).bytes))
     }
   }
 

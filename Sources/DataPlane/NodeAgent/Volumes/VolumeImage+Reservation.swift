@@ -27,7 +27,9 @@ extension VolumeImage {
         return refusal + "the file system is copy-on-write"
       }
       if missing == 0, size == before.size { return nil }
-      try DeletedVolumes(in: volumesPath).makeRoom(toReserve: missing)
+      try DeletedVolumes(in: volumesPath).makeRoom {
+        SpaceReservation($0, freeing: $1).bytesMax >= missing
+      }
       guard missing <= SpaceReservation(try Files.space(file)).bytesMax else {
         return refusal + "the disk would be almost full"
       }

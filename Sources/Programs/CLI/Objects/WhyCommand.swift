@@ -61,7 +61,9 @@ private struct WhyRun {
       let explanation = try await access.explanation(
         of: object, scheduling: try values.scheduling())
       say(explanation.sentence)
-      if explanation.chain.count > 1, let change = await lastChange(before: object) {
+      if explanation.chain.count > 1 || explanation.remedy != nil,
+        let change = await lastChange(before: object)
+      {
         say(Report.lastChange(change))
       }
       if values.boolean("all"), !explanation.details.isEmpty {

@@ -110,7 +110,11 @@ struct VolumeSnapshot: Sendable {
     }
     let needed =
       UInt64(DiskUse(of: volumes.map(\.data)).bytes) + min(disk.totalBytes / 10, 1 << 30)
-    guard disk.availableBytes < needed else { return }
+    let available = try trying(to: "free space for \(path)") { () throws(Errno) in
+      try DeletedVolumes(in: node.volumesPath).makeRoom { $0.availableBytes + $1 >= needed }
+      return try Files.space(path).availableBytes
+    }
+    guard available < needed else { return }
     throw HostFailure(
       "not enough disk space for a temporary copy in \(path): "
         + "the node needs \((needed >> 20) + 1) MiB of free space")
