@@ -40,7 +40,7 @@ public enum DeletionProtection {
   }
 
   /// Any value but `false` protects, so that a misspelled `true` does not lose data.
-  private static func isProtected(_ object: StoredObject) -> Bool {
+  public static func isProtected(_ object: StoredObject) -> Bool {
     object.meta.annotations[annotation] ?? "false" != "false" && !object.meta.isBeingDeleted
   }
 }

@@ -2160,7 +2160,7 @@ Not predicted:
 | Section | Contents |
 |---|---|
 | Pods | For each workload, the pods that are restarted, stopped or started, including preempted pods of other workloads |
-| Warnings | Warnings from admission, and Services that have no endpoints during the rollout |
+| Warnings | Warnings from admission, PVCs that are deleted, and Services that have no endpoints during the rollout |
 | Problems | Manifests and pods that validation, a policy or a quota refuses; pods that fit on no node, or lack a ConfigMap or Secret; Services that lose all endpoints |
 | Not predicted | What else the result depends on: webhooks, which are not called, operators, autoscalers, CronJobs, and outside schedulers and provisioners |
 
@@ -8662,7 +8662,8 @@ the pod admission checks itself, so it needs no running API server, scheduler or
 object does not exist. To inspect a pod that was already deleted, see `keelson help gone`.
 
 For a failing object, a second line names the last change by a user before the failure began (`keelson help history`). It
-considers the object, its owners, and the ConfigMaps, Secrets and PVCs of its first failing pod.
+considers the object, its owners, and the ConfigMaps, Secrets and PVCs of its first failing pod, but not changes of
+metadata alone. If no pod is failing, the start of the failure is unknown, and the latest change is named.
 
 ## Checks for each kind
 
@@ -8839,12 +8840,14 @@ keelson undo namespace/shop                   # after a deletion: the namespace,
 keelson undo -n shop --since 30m              # all changes by users in a namespace
 keelson undo --user alice --since 10m         # one user's changes, such as a Helm upgrade
 keelson undo --revision 977                   # one change from keelson history
-keelson undo --id 1204                        # an earlier undo; each undo prints its ID
+keelson undo --id 2051364187                  # an earlier undo; each undo prints its ID
 ```
 
 Undoing an update restores the fields that it changed. Undoing a creation deletes the object. Undoing a deletion also
 restores what was deleted with the object: the contents of a namespace, the objects of a CustomResourceDefinition, and
-dependents. Other changes by built-in controllers are not reverted, because the controllers follow the restored objects.
+dependents. Undoing the scale-down of a StatefulSet restores the PVCs that it deleted. For `KIND/NAME`, a deletion and a
+creation by one user within a minute are one change, as in `kubectl replace --force`.
+Other changes by built-in controllers are not reverted, because the controllers follow the restored objects.
 
 The writes are ordinary API requests with your credentials, so they pass authorization and admission. Objects that you may
 not read are left out. The exit code is 1 if anything else could not be undone.
@@ -8852,8 +8855,9 @@ not read are left out. The exit code is 1 if anything else could not be undone.
 ## Conflicts
 
 Later changes to other fields are kept. The undo refuses to start if somebody else, or a controller such as the
-autoscaler, has since changed one of the same fields. It also refuses to delete an object that somebody else has changed or
-a namespace that has other objects, and to replace an object that was deleted or created again. `--force` overrides this.
+autoscaler, has since changed one of the same fields. It also refuses to delete an object that somebody else has changed, or
+that has other contents or dependents, and to replace an object that was deleted or created again. `--force` overrides this,
+but never replaces a new PVC, Job or pod with an earlier one.
 
 ## Interruptions
 
@@ -8865,7 +8869,8 @@ is now the last change, so it is reverted in turn.
 
 ## Restored objects
 
-A restored object has a new UID and creation time. Owner references and the field managers of server-side apply are restored.
+A restored object has a new UID and creation time, and starts without a status. Owner references and the field managers of
+server-side apply are restored.
 
 | Object | Result |
 |---|---|

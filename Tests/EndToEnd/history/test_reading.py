@@ -5,7 +5,7 @@ import json
 from pathlib import Path
 
 import lab
-from history_lab import API, Case, listed, manifest, workload
+from history_lab import API, Case, listed, manifest, service, workload
 
 
 class Reading(Case):
@@ -35,6 +35,10 @@ class Reading(Case):
         self.assertEqual({each["client"] for each in self.json("history", "rs")["items"]}, {"controller/deployment"})
         self.kubectl("rollout", "status", "deployment/web")
         self.assertNotIn("Last change", self.keelson("why", "deploy/web"))
+        self.create(service("web"))
+        self.kubectl("set", "selector", "service", "web", "app=typo")
+        self.kubectl("label", "service", "web", "unrelated=1")
+        lab.until(lambda: "spec.selector.app" in self.keelson("why", "svc/web"), lambda: self.keelson("why", "svc/web"))
         self.kubectl("set", "image", "deployment/web", "main=absent")
         expected = 'spec.template.spec.containers[main].image: "busybox" -> "absent"'
         lab.until(lambda: expected in self.keelson("why", "deploy/web"), lambda: self.keelson("why", "deploy/web"))

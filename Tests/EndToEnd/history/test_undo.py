@@ -7,15 +7,16 @@ from pathlib import Path
 
 import lab
 import postgresql
-from history_lab import IDLE, Case, claim, helm, manifest, service, workload
+from history_lab import API, IDLE, Case, claim, helm, manifest, service, workload
 
 CLAIMS = "persistentvolumeclaims"
+APPEND = f"echo x >> /v/lines; echo lines: $(wc -l < /v/lines); {IDLE}"
 VOLUME = {"main": {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}}
 
 
 def appender(name):
     """Returns a pod that adds a line to the volume of the same name, and prints the number of lines."""
-    return lab.pod(name, f"echo x >> /v/lines; echo lines: $(wc -l < /v/lines); {IDLE}", **VOLUME,
+    return lab.pod(name, APPEND, **VOLUME,
                    volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": name}}])
 
 
@@ -71,7 +72,34 @@ class Objects(Case):
 
     def test_a_namespace_is_not_deleted_with_what_others_put_in_it(self):
         self.create(manifest("ConfigMap", "content"))
-        self.assertRegex(self.fails("undo", f"ns/{self.namespace}", "--yes"), r"created \S+ in it")
+        self.assertIn("also deletes", self.fails("undo", f"ns/{self.namespace}", "--yes"))
+
+    def test_an_owner_is_not_deleted_with_a_dependent_of_somebody_else(self):
+        uid = self.create(manifest("ConfigMap", "owner"))["metadata"]["uid"]
+        self.create(manifest("ConfigMap", "dependent", metadata={
+            "ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid}]}))
+        self.assertIn("also deletes configmap/dependent", self.fails("undo", "cm/owner", "--yes"))
+
+    def test_undos_at_the_same_revision_have_different_ids(self):
+        self.create(manifest("ConfigMap", "x"), manifest("ConfigMap", "y"))
+        path, revision = f"{API}/undo?resource=cm&namespace={self.namespace}", self.revision()
+        self.assertEqual(len({self.cluster.call("GET", f"{path}&until={revision}&name={name}")["id"] for name in "xy"}), 2)
+
+    def test_a_forced_replacement_is_one_change(self):
+        self.create(manifest("ConfigMap", "replaced", data={"a": "1"}))
+        self.kubectl("replace", "--force", "-f-", input=json.dumps(manifest("ConfigMap", "replaced", data={"a": "2"})))
+        self.keelson("undo", "cm/replaced", "--yes")
+        self.assertEqual(self.data("replaced"), {"a": "1"})
+        self.patch("replaced", {"immutable": True}, "configmaps")
+        self.assertIn("field is immutable", self.fails("undo", "cm/replaced", "--dry-run"))
+
+    def test_the_restore_of_a_namespace_is_reverted(self):
+        self.kubectl("create", "namespace", "brief")
+        lab.until(lambda: not self.kubectl("label", "-n", "brief", "sa/default", "a=b", check=False).returncode, "the account")
+        self.kubectl("delete", "namespace", "brief")
+        undo_id = re.search(r"--id (\d+)", self.keelson("undo", "ns/brief", "--yes"))[1]
+        self.cluster.keelson("undo", "--id", undo_id, "--yes")
+        lab.until(lambda: not self.get("brief", "namespaces"), "the deletion")
 
 
 class Interrupted(Case):
@@ -133,16 +161,48 @@ class Shop(Case):
 
 
 class Volumes(Case):
-    def test_a_retained_volume_is_bound_again(self):
-        self.create(claim("kept"), appender("kept"))
-        self.wait_log("kept", "lines: 1")
-        volume = self.get("kept", CLAIMS)["spec"]["volumeName"]
-        self.patch(volume, {"spec": {"persistentVolumeReclaimPolicy": "Retain"}}, "persistentvolumes")
-        start = self.revision()
-        self.kubectl("delete", "pod/kept", "pvc/kept")
-        self.keelson("undo", "--since", start, "--yes")
-        self.wait_log("kept", "lines: 2")
-        self.assertEqual(self.get("kept", CLAIMS)["spec"]["volumeName"], volume)
+    def stateful_set(self, name, **spec):
+        made = workload(name, kind="StatefulSet", script=APPEND, spec={"volumeClaimTemplates": [claim("v")], **spec}, **VOLUME["main"])
+        self.apply(made)
+        self.wait_log(f"{name}-0", "lines: 1")
+        return made
+
+    def test_a_claim_that_a_scale_down_deleted_is_recovered(self):
+        made = self.stateful_set("scaled", persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"})
+        made["spec"]["replicas"] = 0
+        self.assertRegex(self.keelson("plan", "-f", "-", input=json.dumps(made)), "v-scaled-0 .*: is deleted")
+        self.apply(made)
+        lab.until(lambda: not self.get("v-scaled-0", CLAIMS), "the claim's deletion")
+        self.keelson("undo", "sts/scaled", "--yes")
+        self.wait_log("scaled-0", "lines: 2")
+        self.assertNotIn("ownerReferences", self.get("v-scaled-0", CLAIMS)["metadata"])
+
+    def test_the_advice_for_a_claim_that_was_created_again_works(self):
+        self.stateful_set("again")
+        self.kubectl("exec", "again-0", "--", "sh", "-c", "echo x >> /v/lines")
+        self.kubectl("scale", "sts/again", "--replicas=0")
+        self.kubectl("delete", "pvc/v-again-0")
+        self.kubectl("scale", "sts/again", "--replicas=1")
+        self.wait_log("again-0", "lines: 1")
+        revision = re.search(r"--revision (\d+)", self.fails("undo", "pvc/v-again-0", "--yes"))[1]
+        self.kubectl("scale", "sts/again", "--replicas=0")
+        self.kubectl("delete", "pvc/v-again-0")
+        self.keelson("undo", "--revision", revision, "--yes")
+        self.kubectl("scale", "sts/again", "--replicas=1")
+        self.wait_log("again-0", "lines: 3")
+
+    def test_a_retained_or_protected_volume_is_bound_again(self):
+        for name, change in {"retained": {"spec": {"persistentVolumeReclaimPolicy": "Retain"}},
+                             "protected": {"metadata": {"annotations": {"keelson.dev/protected": "true"}}}}.items():
+            self.create(claim(name), appender(name))
+            self.wait_log(name, "lines: 1")
+            volume = self.get(name, CLAIMS)["spec"]["volumeName"]
+            self.patch(volume, change, "persistentvolumes")
+            start = self.revision()
+            self.kubectl("delete", f"pod/{name}", f"pvc/{name}")
+            self.keelson("undo", "--since", start, "--yes")
+            self.wait_log(name, "lines: 2")
+            self.assertEqual(self.get(name, CLAIMS)["spec"]["volumeName"], volume)
 
     def test_another_claim_cannot_recover_a_volume(self):
         self.create(claim("mine"), appender("mine"))

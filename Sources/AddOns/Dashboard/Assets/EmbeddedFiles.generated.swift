@@ -2574,7 +2574,7 @@ dialog {
   .brand b, .user span, .liveness { display: none; }
 
   nav {
-    flex-direction: row;
+    flex-flow: row wrap;
     gap: 0;
     padding: 4px;
     border-top: 1px solid var(--line);
@@ -2582,7 +2582,7 @@ dialog {
 
     > * {
       position: relative;
-      flex: 1 0 auto;
+      flex: 1 0 16%;
       flex-direction: column;
       gap: 2px;
       padding: 6px 1px;
@@ -3067,6 +3067,7 @@ input, select, .button {
 /* History */
 
 .history {
+  padding: 16px;
   gap: 14px;
 
   li > div { display: grid; gap: 6px; min-width: 0; overflow-wrap: anywhere; }

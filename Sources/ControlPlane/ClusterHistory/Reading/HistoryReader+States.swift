@@ -17,7 +17,7 @@ extension HistoryReader {
           throw APIStatus(410, "Expired", purge)
         }
         throw APIStatus(
-          404, "NotFound", "\(title(of: named)) did not exist at revision \(revision)")
+          404, "NotFound", "\(title(of: named)) did not exist at \(request["at"] ?? "now")")
       }
       entries = [entry]
     } else {

@@ -39,8 +39,12 @@ struct ObjectUndo {
       .prefix { $0.revision >= first }.filter(reader.isUndoable)
     var rest = entries[...]
     while let entry = rest.popFirst() {
+      if entry.operation == .create, selection.isOwn(entry) {
+        // Other objects may have had the name in between.
+        rest = rest.drop { !selection.contains($0) }
+      }
       if entry.operation == .create, reader.undoTag(of: entry) != nil, let deletion = rest.first,
-        selection.contains(deletion)
+        selection.contains(deletion), !deletion.operation.leavesActive
       {
         // This deletion has been undone already.
         rest.removeFirst()

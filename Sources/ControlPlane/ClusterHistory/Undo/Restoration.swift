@@ -3,6 +3,7 @@ import Base
 import JSON
 import Objects
 import ReconcilerKit
+import Registry
 import Schemas
 
 /// Prepares the last version of a deleted object to be created again.
@@ -30,8 +31,9 @@ struct Restoration {
   ) throws {
     (self.key, self.reader, self.deletion) = (key, reader, deletion)
     let meta = ObjectMeta(of: last)
-    if let owner = meta.controller, Self.regeneratedKinds.contains(key.kind) || owner.kind == "Pod"
-    {
+    if meta.controller != nil, Self.regeneratedKinds.contains(key.kind) { return }
+    if let pod = meta.controller, pod.kind == "Pod", key.name.hasPrefix(bytes: pod.name + "-") {
+      notes.append("it belonged to one pod, so it is not restored")
       return
     }
     if key.kind == .configMap, key.name == PodSources.rootCertificates { return }
@@ -55,7 +57,8 @@ struct Restoration {
   static func existing(_ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView)
     -> [MetaV1.OwnerReference]
   {
-    owners.compactMap { owner in
+    // A StatefulSet makes a pod the owner of a claim only to delete the claim with it.
+    owners.filter { $0.kind != "Pod" || key.kind != .persistentVolumeClaim }.compactMap { owner in
       guard let kind = view.types.keptKind(apiVersion: owner.apiVersion, name: owner.kind),
         let found = view[
           ObjectKey(kind, namespace: kind.isNamespaced ? key.namespace : "", name: owner.name)],
@@ -148,7 +151,9 @@ struct Restoration {
       .first { $0.operation != .remove }
     let volume = CoreV1.PersistentVolume(try last.map(reader.stored) ?? JSONObject())
     let provisioner = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"]
-    guard provisioner != nil, volume.spec.persistentVolumeReclaimPolicy == "Delete" else {
+    guard provisioner != nil, volume.spec.persistentVolumeReclaimPolicy == "Delete",
+      view[volumeKey].map(DeletionProtection.isProtected) != true
+    else {
       let holder = volume.spec.claimRef
       if view[volumeKey] == nil {
         notes.append("it stays Pending until the deleted PersistentVolume \(name) is restored")

@@ -31,6 +31,7 @@ struct UndoPlan {
     var seen: Set<Int32> = []
     for entry in selection.entries.values.sorted(by: { $0.position < $1.position }) {
       guard seen.insert(entry.object).inserted, let key = reader.key(of: entry) else { continue }
+      if key.containers.contains(where: isDeletedByThisUndo) { continue }
       try add(ObjectUndo(key, from: entry.revision, selection, reader))
     }
     steps.sort { $0.order < $1.order }
@@ -46,6 +47,13 @@ struct UndoPlan {
   }
 
   private var view: ClusterView { reader.request.view }
+
+  private func isDeletedByThisUndo(_ key: ObjectKey) -> Bool {
+    reader.index.versions(from: reader.entry(of: key, at: reader.request.revision))
+      .prefix { !$0.operation.leavesActive }.contains {
+        selection.isOwn($0) && !selection.contains($0)
+      }
+  }
 
   private mutating func add(_ undo: ObjectUndo) throws {
     let (key, title) = (undo.key, reader.title(of: undo.key))
@@ -68,8 +76,11 @@ struct UndoPlan {
         recovering.append("/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")
       }
       if FieldChange.declared(from: live.json, to: target).isEmpty { return }
-    case (.some, nil): checkContents(of: key)
-    case (nil, .some): if view[key] != nil { terminating.append(title) }
+    case (let live?, nil): checkContents(of: key, live)
+    case (nil, .some):
+      let advice =
+        key.kind == .persistentVolumeClaim ? " (if a pod uses it, scale its workload to 0)" : ""
+      if view[key] != nil { terminating.append(title + advice) }
     }
     step.managedFields = undo.managedFields
     steps.append(step)
@@ -92,7 +103,8 @@ struct UndoPlan {
     guard var object = restoration.object else { return nil }
     guard ![.job, .pod, .persistentVolumeClaim].contains(undo.key.kind) else {
       problems.append(
-        "\(title): a new object has its name; delete that one, and then run "
+        "\(title): a new object has its name; scale down any workload that "
+          + "uses or creates it, delete it, and then run "
           + "'keelson undo --revision \(deletion.revision)'")
       return nil
     }
@@ -129,21 +141,29 @@ struct UndoPlan {
     return object.json
   }
 
-  /// Deleting a namespace or a definition also deletes what others have created in it.
-  private mutating func checkContents(of key: ObjectKey) {
-    for (kind, namespace) in DeletionProtection.contents(of: key, in: view) {
-      for object in view.objects(kind, in: namespace) where object.meta.owners.isEmpty {
-        let versions = reader.index.versions(from: reader.index.entry(of: object.keyBytes))
-        guard
-          let creation = versions.first(where: { $0.revision == object.createRevision })
-            ?? versions.first(where: \.isObserved),
-          !selection.contains(creation), !reader.index.origin(of: creation).isController
-        else { continue }
-        let content = reader.mayRead(creation) ? object.objectKey.map(reader.reference) : nil
-        let clause = content.map { reader.describe(creation, as: "created \($0) in it") }
-        return conflicts.append(
-          "\(reader.title(of: key)): \(clause ?? "it contains other objects")")
+  /// Deleting an object also deletes what others have created in it, or made its dependents.
+  private mutating func checkContents(of key: ObjectKey, _ live: StoredObject) {
+    let contents = DeletionProtection.contents(of: key, in: view).flatMap {
+      view.objects($0, in: $1)
+    }
+    for object in contents + view.dependents(of: live.meta.uid) {
+      // A controller can create its objects again, but not the data in a claim.
+      guard object.meta.controller == nil || object.objectKey?.kind == .persistentVolumeClaim else {
+        continue
       }
+      let versions = reader.index.versions(from: reader.index.entry(of: object.keyBytes))
+      guard
+        let creation = versions.first(where: { $0.revision == object.createRevision })
+          ?? Array(versions).last,
+        !selection.contains(creation)
+      else { continue }
+      let name =
+        (reader.mayRead(creation) ? object.objectKey.map(reader.reference) : nil)
+        ?? "another object"
+      let message = "\(reader.title(of: key)): deleting it also deletes \(name)"
+      guard reader.index.origin(of: creation).isController else { return conflicts.append(message) }
+      if object.objectKey?.kind == .persistentVolumeClaim { notes.append(message) }
     }
   }
+
 }

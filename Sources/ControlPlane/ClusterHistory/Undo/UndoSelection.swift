@@ -27,7 +27,8 @@ struct UndoSelection {
       .map { request[$0] ?? "" }
     let command = CRC32C.checksum(Bytes((words + [request.user]).joined(separator: "\n")))
     until = try reader.revision("until") ?? request.revision
-    tag = UndoTag(id: until, since: try reader.revision("since") ?? 0, command: Int64(command))
+    let id = CRC32C.checksum(Bytes("\(command) \(until) \(reader.now.milliseconds)"))
+    tag = UndoTag(id: Int64(id), since: try reader.revision("since") ?? 0, command: Int64(command))
     if let running = request["tag"].flatMap({ UndoTag.of(Bytes($0)) }) {
       tag = running
     } else if let interrupted = interruptedRun() {
@@ -43,6 +44,9 @@ struct UndoSelection {
   }
 
   func contains(_ entry: Entry) -> Bool { entries[entry.position] != nil }
+
+  /// Whether this undo, or an earlier run of the same command, made a change.
+  func isOwn(_ entry: Entry) -> Bool { reader.undoTag(of: entry)?.command == tag.command }
 
   private var index: HistoryIndex { reader.index }
 
@@ -62,7 +66,7 @@ struct UndoSelection {
     let reader = reader
     if reader.named != nil { _ = try reader.namedObject() }
     if let id = try reader.number("id") {
-      return try existing("undo with the ID \(id)", index.entries(after: id, through: until)) {
+      return try existing("undo with the ID \(id)", index.entries(after: 0, through: until)) {
         reader.undoTag(of: $0)?.id == id
       }
     }
@@ -70,7 +74,10 @@ struct UndoSelection {
       let found = index.entries(after: revision - 1, through: revision)
       return try existing("matching change at revision \(revision)", found) { _ in true }
     }
-    guard reader.request["since"] != nil else { return try lastChange().map { [$0] } ?? [] }
+    guard reader.request["since"] != nil else { return try lastChange() }
+    if reader.request["since"].flatMap({ Int64($0) }) != nil {
+      notes.append("--since \(tag.since) is a revision; a duration needs a unit, such as m or h")
+    }
     problems += reader.gaps(after: tag.since, through: until).map {
       "changes in a gap of the history cannot be undone: \($0.message)"
     }
@@ -90,18 +97,30 @@ struct UndoSelection {
   }
 
   /// Repeating a command must not delete what it has restored, so such a creation is passed over.
-  private mutating func lastChange() throws -> Entry? {
+  private mutating func lastChange() throws -> [Entry] {
     let (key, last) = try reader.namedObject()
     for entry in index.versions(from: last)
     where entry.revision <= until && reader.isUndoable(entry) {
       // An object that a controller deleted, for example with its namespace, is restored too.
       let isDeleted = !entry.operation.leavesActive && reader.request["user"] == nil
       guard isByRequestedUser(entry) || isDeleted else { continue }
-      guard entry.operation == .create, let id = reader.undoTag(of: entry)?.id else { return entry }
+      guard entry.operation == .create, let id = reader.undoTag(of: entry)?.id else {
+        return [entry] + deletion(replacedBy: entry)
+      }
       notes.append("undo \(id) restored \(reader.title(of: key)); to revert it, use --id \(id)")
     }
     notes.append("the history has no change of \(reader.title(of: key)) by a user")
-    return nil
+    return []
+  }
+
+  /// `kubectl replace --force` is one change, although it deletes and creates the object.
+  private func deletion(replacedBy creation: Entry) -> [Entry] {
+    guard creation.operation == .create,
+      let deletion = index.versions(from: index.previous(creation)).first(where: reader.isUndoable),
+      index.origin(of: deletion).user == index.origin(of: creation).user,
+      creation.time.milliseconds - deletion.time.milliseconds < 60_000
+    else { return [] }
+    return [deletion]
   }
 
   private func isByRequestedUser(_ entry: Entry) -> Bool {
@@ -116,9 +135,12 @@ struct UndoSelection {
     if !notes.contains(note) { notes.append(note) }
   }
 
-  /// Selects the deletions that followed from that of a namespace, a definition or an owner.
+  /// Selects the deletions that followed from that of a namespace, a definition or an owner, and
+  /// from scaling a StatefulSet down.
   private mutating func selectConsequences() throws {
-    let deletions = entries.values.filter { !$0.operation.leavesActive }
+    let deletions = entries.values.filter {
+      !$0.operation.leavesActive || reader.key(of: $0)?.kind == .statefulSet
+    }
     guard let first = deletions.map(\.revision).min() else { return }
     let collector = WriteOrigin.client(ofController: "garbage-collector")
     var deletedUIDs: Set<String> = []
@@ -133,8 +155,26 @@ struct UndoSelection {
       else { continue }
       let meta = ObjectMeta(of: try reader.stored(previous))
       if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { select(entry) }
+      for pod in meta.owners where pod.kind == "Pod" && key.kind == .persistentVolumeClaim {
+        if try isScaledAway(pod.name, in: key.namespace, by: entry.revision) { select(entry) }
+      }
       if contains(entry) { deletedUIDs.insert(meta.uid) }
     }
+  }
+
+  /// Whether the change that removed a pod's ordinal from its StatefulSet is selected.
+  private func isScaledAway(_ pod: String, in namespace: String, by revision: Int64) throws -> Bool
+  {
+    guard let (name, digits) = pod.split(atLast: "-"), let ordinal = Int32(digits) else {
+      return false
+    }
+    let key = ObjectKey(.statefulSet, namespace: namespace, name: String(name))
+    let removal = try index.versions(from: reader.entry(of: key, at: revision)).first { entry in
+      let spec = try reader.replaced(by: entry).map(reader.stored)?["spec"]
+      let start = max(0, spec?["ordinals"]?["start"]?.int64 ?? 0)
+      return ordinal >= start && Int64(ordinal) - start < spec?["replicas"]?.int64 ?? 0
+    }
+    return removal.map(contains) ?? false
   }
 
   private func isDeletedBySelection(_ key: ObjectKey, at revision: Int64) -> Bool {

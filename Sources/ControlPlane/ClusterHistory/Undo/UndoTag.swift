@@ -3,7 +3,7 @@ import Base
 /// The client name of an undo's writes: `keelson-undo/ID.SINCE.COMMAND`, and then `+` if more
 /// writes are to follow. The history is thus the only record that resuming an undo needs.
 struct UndoTag {
-  /// The revision at which the undo was first planned.
+  /// A checksum of the command and of when it was first planned.
   var id: Int64
   /// The revision that `--since` meant then.
   var since: Int64

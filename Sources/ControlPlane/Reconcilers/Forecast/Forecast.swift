@@ -57,6 +57,13 @@ public struct Forecast: Sendable {
       guard let owner = copy.view[key].flatMap(copy.view.workload) else { continue }
       rejections.append(Finding(key: owner, message: rejection.message))
     }
+    for claim in view.objects(.persistentVolumeClaim)
+    where !claim.meta.isBeingDeleted
+      && copy.view.object(uid: claim.meta.uid)?.meta.isBeingDeleted != false
+    {
+      warnings.append(
+        "persistentvolumeclaim/\(claim.meta.name) -n \(claim.meta.namespace): is deleted")
+    }
     rejections.sort { $0.message < $1.message }
     unknowns = unknowns(in: copy)
   }

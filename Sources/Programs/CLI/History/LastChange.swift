@@ -26,13 +26,15 @@ struct LastChange {
       related +=
         pod.pod?.claims.map { ObjectKey(.persistentVolumeClaim, namespace: namespace, name: $0) }
         ?? []
+    } else if object.objectKey?.kind == .service {
+      related += try await workloads(behind: object)
     } else if !object.meta.namespace.isEmpty, object.json["spec"]?["template"] != nil {
       // Admission may be refusing its pods.
       related += [Kind.resourceQuota, .limitRange].map {
         ObjectKey($0, namespace: object.meta.namespace, name: "")
       }
     }
-    var query = HistoryQuery(client: client, parameters: ["limit": "1", "controllers": "false"])
+    var query = HistoryQuery(client: client, parameters: ["limit": "10", "controllers": "false"])
     // Timestamps in a status are rounded down to seconds.
     query.parameters["until"] = pod.map { Self.onset(of: $0).adding(seconds: 1).rfc3339 }
     var (found, seen) = ([JSONValue](), Set<ObjectKey>())
@@ -43,6 +45,11 @@ struct LastChange {
       do {
         found += try await query.send(.changes, timeout: .seconds(2))["items"]?.array ?? []
       } catch let failure as APIFailure where failure.status == 404 {}
+    }
+    // An object's own labels and annotations rarely make it fail.
+    found.removeAll { change in
+      let paths = change.at("fields").elements.compactMap { $0["path"]?.string }
+      return !paths.isEmpty && paths.allSatisfy { $0.hasPrefix(bytes: "metadata.") }
     }
     return found.max { $0["revision"]?.int64 ?? 0 < $1["revision"]?.int64 ?? 0 }
   }
@@ -60,6 +67,19 @@ struct LastChange {
       selector.matches($0.meta.labels) && $0.pod?.isReady == false && $0.pod?.phase != .succeeded
         && !$0.meta.isBeingDeleted
     }.min { Self.onset(of: $0) < Self.onset(of: $1) }
+  }
+
+  /// Returns the workloads that a Service selects. A deleted one usually had the Service's name.
+  private func workloads(behind service: StoredObject) async throws -> [ObjectKey] {
+    var keys: [ObjectKey] = []
+    for kind in [Kind.deployment, .statefulSet, .daemonSet] {
+      keys.append(ObjectKey(kind, namespace: service.meta.namespace, name: service.meta.name))
+      keys += try await access.list(kind, in: service.meta.namespace).objects.filter {
+        service.selector.matches(
+          ObjectMeta(of: $0.json["spec"]?["template"]?.object ?? JSONObject()).labels)
+      }.compactMap(\.objectKey)
+    }
+    return keys
   }
 
   private func withOwners(_ object: StoredObject) async throws -> [ObjectKey] {

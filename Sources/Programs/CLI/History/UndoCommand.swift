@@ -42,21 +42,23 @@ extension Command {
     )
     let plan = try await run.prepare()
     let count = plan.at("steps").elements.count
-    if count == 0 { log("Nothing to undo.") }
+    let problems = plan.texts("problems")
+    if count == 0, problems.isEmpty { log("Nothing to undo.") }
     say(isJSON ? preview(plan).text(.indented) : Report.undo(plan))
-    try await run.check(plan)
-    var failures = plan.texts("problems")
-    if !values.boolean("dry-run") {
-      if count > 0, !values.boolean("yes") {
-        try confirm("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
-      }
-      failures += try await run.perform(plan)
-      if !run.written.isEmpty {
-        log("To revert this undo, run: keelson undo --id \(plan.text("id"))")
-      }
+    let rejections = try await run.check(plan)
+    for rejection in rejections { complain(Report.line("Refused in a dry run: \(rejection)")) }
+    if values.boolean("dry-run") { return problems.isEmpty && rejections.isEmpty ? 0 : 1 }
+    if count > 0, !values.boolean("yes") {
+      try confirm("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
-    for failure in failures { complain(Report.line("Not undone: \(failure)")) }
-    return failures.isEmpty ? 0 : 1
+    let failures = try await run.perform(plan)
+    if !run.written.isEmpty {
+      log("To revert this undo, run: keelson undo --id \(plan.text("id"))")
+    }
+    for failure in (count > 0 ? problems : []) + failures {
+      complain(Report.line("Not undone: \(failure)"))
+    }
+    return problems.isEmpty && failures.isEmpty ? 0 : 1
   }
 
   private static func checkUndoFlags(_ values: FlagValues) throws(BadFlag) {

@@ -30,13 +30,13 @@ struct UndoRun {
     var plan = try await query.send(.undo)
     for name in ["tag", "until"] { query.parameters[name] = plan.text(name) }
     if let first = plan.texts("terminating").first {
-      log("Waiting for the deletion of \(first) to finish.")
+      log("Waiting for a deletion to finish: \(first)")
     }
     let deadline = Machine.now() + timeout
     while let object = plan.texts("terminating").first {
       guard Machine.now() < deadline else {
         throw CommandError(
-          "\(object) is still being deleted; nothing was changed",
+          "nothing was changed, because a deletion has not finished: \(object)",
           advice: "find the cause with 'keelson why', and then run this command again")
       }
       try await query.client.loop.sleep(for: .milliseconds(250))
@@ -45,18 +45,25 @@ struct UndoRun {
     return plan
   }
 
-  /// Refuses a plan that has conflicts, or a write that the server rejects in a dry run.
-  func check(_ plan: JSONValue) async throws {
+  /// Refuses a plan that has conflicts, or a write that the user may not make. Returns the updates
+  /// and deletions that admission rejects in a dry run.
+  func check(_ plan: JSONValue) async throws -> [String] {
+    var rejections: [String] = []
     try checkConflicts(plan)
     for step in plan.at("steps").elements {
       do {
         try await send(step, by: query.client, isDryRun: true)
       } catch {
-        // Any other failure may depend on an earlier step, such as the creation of a namespace.
-        guard error.status == 403, error.description.contains(bytes: "\" cannot ") else { continue }
-        throw CommandError("\(error); nothing was changed")
+        if error.status == 403, error.description.contains(bytes: "is forbidden: User \"") {
+          throw CommandError("\(error); nothing was changed")
+        }
+        // A creation can depend on an earlier step, such as the creation of its namespace.
+        if step["action"] != "create", [400, 403, 422].contains(error.status) {
+          rejections.append("\(step.objectArguments): \(error)")
+        }
       }
     }
+    return rejections
   }
 
   /// Returns what has failed.
