@@ -282,7 +282,7 @@ public final class APIServer {
     awaitFlush(until: Machine.now() + Bounds.flush)
   }
 
-  /// Waits until the last responses, audit events and changes have reached the kernel, or until `limit`.
+  /// Waits until the last responses, audit events and changes are written, or until `limit`.
   private func awaitFlush(until limit: Instant) {
     let isWriting = auditLog?.isIdle == false || history?.isIdle == false
     guard desk?.connectionCount != 0 || isWriting, Machine.now() < limit else {

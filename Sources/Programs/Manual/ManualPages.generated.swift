@@ -8824,7 +8824,7 @@ kubectl get --raw '/apis/history.keelson.dev/v1/changes?resource=deployments&sin
 - Backups do not contain the history.
 - The size limit is shared by all namespaces, so one busy writer shortens the history of all. The history therefore does
   not replace an audit log (`keelson help audit`).
-- One request can read at most 64 MiB of objects.
+- A request without an object name can read at most 64 MiB of objects.
 - While store members of an earlier release run, changes can have the user `<unknown>`, or the API server's name.
 
 """#),

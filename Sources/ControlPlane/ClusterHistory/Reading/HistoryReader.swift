@@ -116,7 +116,7 @@ final class HistoryReader {
     AccessAttributes(verb, key.kind, in: key.scope, name: key.name)
   }
 
-  /// Purging hides what a user did, so it has its own verb, which only `cluster-admin` has by default.
+  /// Purging hides what a user did, so it has its own verb.
   func keyToPurge() throws -> Bytes {
     let (key, last) = try namedObject()
     try request.check(AccessAttributes("purge", key.kind, in: nil, name: key.name))

@@ -2,6 +2,7 @@ public import APIServerCore
 public import Base
 public import EtcdAPI
 import Informers
+import Objects
 
 /// Records the changes under `/registry/` in a `HistoryLog`, and responds to requests about them.
 ///
@@ -11,7 +12,7 @@ import Informers
 ///                             copying: fills a gap from another API server
 ///
 /// Every API server has one, with its own files. The store holds only what they share: the
-/// encryption key and the purges, under `/history/`. Disk access blocks, so it needs its own thread.
+/// encryption key and the purges, under `/history/`. Disk access blocks.
 public struct HistoryRecorder {
   public enum Event: Sendable {
     case store(StoreEvent)
@@ -62,6 +63,7 @@ public struct HistoryRecorder {
   private var listedKeys: Set<Bytes> = []
   private var failureCount = 0
   private var progressDue: Instant
+  private var progressRequested = WallTime(milliseconds: 0)
   private var expiryDue: Instant
   private var bytesAfterExpiry = 0
 
@@ -131,7 +133,7 @@ public struct HistoryRecorder {
     try log?.commit()
     let isBehind = waiting.contains { $0.revision > reached } || shared.unappliedRevision > 0
     if isBehind || progressDue <= now.instant {
-      progressDue = now.instant + Self.progressInterval
+      (progressDue, progressRequested) = (now.instant + Self.progressInterval, now.wall)
       effects.append(.store(.requestProgress(watch)))
     }
     beginBackfill()
@@ -189,6 +191,12 @@ public struct HistoryRecorder {
     case .events(let revision, let events):
       for event in events { try log?.record(event, now: now.wall) }
       if revision > log?.manifest.revision ?? 0 { log?.manifest.revision = revision }
+      // A later gap then does not include the quiet time before it. Each update costs a commit.
+      if events.isEmpty, let time = log?.manifest.time,
+        time.adding(seconds: 300) < progressRequested
+      {
+        log?.manifest.time = progressRequested
+      }
       if failure != nil { try log?.commit() }
       (failure, failureCount) = (nil, 0)
     case .compacted(let oldest): list(at: oldest, from: DeclaredContent.registry)

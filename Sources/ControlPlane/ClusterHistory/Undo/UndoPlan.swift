@@ -8,8 +8,8 @@ import Registry
 
 /// The writes that are still needed to revert the selected changes.
 ///
-/// Like a reconciler's plan, it follows from the current state. The client sends the writes and asks
-/// again until none are left, so an interrupted undo continues where it stopped.
+/// Like a reconciler's plan, it follows from the current state. The client sends the writes and
+/// asks again until none are left, so an interrupted undo continues where it stopped.
 struct UndoPlan {
   private let reader: HistoryReader
   private let selection: UndoSelection

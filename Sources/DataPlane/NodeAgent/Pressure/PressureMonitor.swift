@@ -19,6 +19,7 @@ final class PressureMonitor {
   private let deletedVolumes: DeletedVolumes
   private let retention: Duration
   private var isExpiring = false
+  private var expiryDue = Machine.now()
   private var timer: RepeatingTimer?
   private var lastComplaint: String?
 
@@ -66,7 +67,8 @@ final class PressureMonitor {
   }
 
   private func expireDeletedVolumes() {
-    guard !isExpiring, !deletedVolumes.isEmpty else { return }
+    guard !isExpiring, expiryDue <= Machine.now() || deletedVolumes.isDiskAlmostFull else { return }
+    expiryDue = Machine.now() + min(retention / 10, .seconds(60))
     isExpiring = true
     removeDeletedVolumes(olderThan: retention) { [self] in isExpiring = false }
   }

@@ -15,7 +15,7 @@ struct DeletedVolumes: Sendable {
 
   init(in volumesPath: String) { path = "\(volumesPath)/\(Self.directoryName)" }
 
-  var isEmpty: Bool { names.isEmpty }
+  var isDiskAlmostFull: Bool { (try? SpaceReservation(Files.space(path)).bytesMax) == 0 }
 
   /// The disk space that the volumes have reserved. Plain directories reserve none.
   var reservedBytes: UInt64 {
@@ -46,7 +46,7 @@ struct DeletedVolumes: Sendable {
 
   /// Removes volumes, oldest first, as long as the condition holds for the volume's age.
   private func removeOldest(while condition: (Duration) throws(Errno) -> Bool) throws(Errno) {
-    guard !isEmpty else { return }
+    guard !names.isEmpty else { return }
     try locked { () throws(Errno) in
       let times = try names.map { name throws(Errno) in (try record(of: name)?.time ?? 0, name) }
       for (time, name) in times.sorted(by: <) {
@@ -59,10 +59,7 @@ struct DeletedVolumes: Sendable {
 
   /// Removes the volumes that have expired, and more if the disk is almost full.
   func expire(after retention: Duration) throws(Errno) {
-    try removeOldest { age throws(Errno) in
-      if age >= retention { return true }
-      return SpaceReservation(try Files.space(path)).bytesMax == 0
-    }
+    try removeOldest { $0 >= retention || isDiskAlmostFull }
   }
 
   /// Removes volumes until the disk has enough space, or none if removing all would not be enough.

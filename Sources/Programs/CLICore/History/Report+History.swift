@@ -4,7 +4,7 @@ import KubeClientCore
 
 /// The output of `history`, `get --at`, `diff`, `blame` and `undo`, from the server's responses.
 extension Report {
-  /// Lists the changes with the gaps between them. The newest comes last, where a terminal shows it.
+  /// Lists the changes with the gaps between them. The newest comes last.
   public static func changes(_ response: JSONValue, showsObjects: Bool, showsFields: Bool) -> Report
   {
     let items = response.at("items").elements.reversed()
