@@ -5,10 +5,16 @@
 First, clusters with and without the history take turns running the same rollouts. Then one cluster
 records a million changes and restarts, and `keelson history` reads single objects. The exit code is
 1 if recording adds 5 % or more to the control plane's CPU time, or if a read takes 100 ms or more.
+
+The speed of a shared machine varies by more than 5 % between runs. The controllers and the scheduler
+do the same work with and without the history, so the CPU ratio is corrected by theirs.
 """
 
 import argparse
+import base64
+import http.client
 import json
+import ssl
 import statistics
 import sys
 import tempfile
@@ -28,8 +34,9 @@ from quotabench import deployment
 NODES, VERSIONS, BATCH = 50, 100, 100
 
 
-def rollouts(count: int, retention: str) -> float:
-    """Returns the CPU seconds for creating Deployments with ConfigMaps and Services, and updating them."""
+def rollouts(count: int, retention: str) -> tuple[float, float]:
+    """Creates Deployments with ConfigMaps and Services, and updates them. Returns the CPU seconds of
+    the whole control plane, and those of the controller managers and schedulers."""
     names = [f"app-{number}" for number in range(count)]
     with systems.keelson(NODES, f"--apiserver-flag=history-retention={retention}") as plane:
         client, meter = Client(plane.api), Meter(plane.pids)
@@ -52,26 +59,31 @@ def rollouts(count: int, retention: str) -> float:
             assert len(recorded["items"]) == 2 * count, "the history is incomplete"
         total = sum(meter.usage.cpu.values())
         print(f"retention {retention}: {total:.2f} s of CPU, {meter.usage.cpu['apiserver-1']:.2f} s in the API server", flush=True)
-        return total
+        return total, sum(seconds for name, seconds in meter.usage.cpu.items() if name.startswith(("controller", "scheduler")))
 
 
-def write_batch(cluster: lab.Cluster, first: int, version: int) -> None:
+def write_batch(store: http.client.HTTPSConnection, first: int, version: int) -> None:
     """Writes to the store directly, because the API server would take much longer."""
     puts = []
     for name in (f"c{number}" for number in range(first, first + BATCH)):
         value = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "default", "uid": name},
                  "data": {"version": str(version), "file": "x" * 500}}
-        puts.append(f"put /registry/configmaps/default/{name} {json.dumps(json.dumps(value))}\n")
-    cluster.keelson("store", "txn", input=f"\n{''.join(puts)}\n\n")
+        put = {"key": f"/registry/configmaps/default/{name}", "value": json.dumps(value)}
+        puts.append({"requestPut": {field: base64.b64encode(text.encode()).decode() for field, text in put.items()}})
+    store.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
+    assert json.load(store.getresponse())["succeeded"]
 
 
 def reads(changes: int) -> float:
     """Returns the seconds of the slowest `keelson history` command."""
     objects = changes // VERSIONS
     with lab.Cluster("--runtime=process", "--nodes=0") as cluster:
+        tls = ssl.create_default_context(cafile=f"{cluster.folder}/pki/client-ca.crt")
+        tls.load_cert_chain(f"{cluster.folder}/pki/clients/root.crt", f"{cluster.folder}/pki/clients/root.key")
+        store = http.client.HTTPSConnection("127.0.0.1", 12379, context=tls)
         for version in range(VERSIONS):
             for first in range(0, objects, BATCH):
-                write_batch(cluster, first, version)
+                write_batch(store, first, version)
             newest = json.loads(cluster.keelson("history", "--limit=1", "-o", "json").stdout)["items"][0]
             cluster.keelson("store", "compact", str(newest["revision"]))
         cluster.down()
@@ -92,14 +104,19 @@ def reads(changes: int) -> float:
 
 
 def measure(options: argparse.Namespace) -> int:
-    ratios = [rollouts(options.deployments, "7d") / rollouts(options.deployments, "0") for _ in range(options.runs)]
-    print(f"CPU ratio: median {statistics.median(ratios):.3f}, from {min(ratios):.3f} to {max(ratios):.3f}", flush=True)
+    raw, ratios = [], []
+    for run in range(options.runs):
+        cpu = {each: rollouts(options.deployments, each) for each in (("0", "7d") if run % 2 else ("7d", "0"))}
+        raw.append(cpu["7d"][0] / cpu["0"][0])
+        ratios.append(raw[-1] / (cpu["7d"][1] / cpu["0"][1]))
+    for title, values in ("raw", raw), ("corrected", ratios):
+        print(f"{title} CPU ratio: median {statistics.median(values):.3f}, from {min(values):.3f} to {max(values):.3f}", flush=True)
     return 0 if reads(options.changes) < 0.1 and statistics.median(ratios) < 1.05 else 1
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    for flag, default in {"deployments": 100, "runs": 9, "changes": 1_000_000}.items():
+    for flag, default in {"deployments": 50, "runs": 10, "changes": 1_000_000}.items():
         parser.add_argument(f"--{flag}", type=int, default=default, help=f"number of {flag} (default: {default})")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="historybench-", dir="/var/tmp") as lab.SCRATCH:

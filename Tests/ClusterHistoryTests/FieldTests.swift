@@ -34,6 +34,24 @@ import Testing
     #expect(FieldChange.all(from: old, to: environment(["B": 2, "A": 1])).map(\.path) == ["env"])
   }
 
+  @Test(arguments: [
+    (#"{"spec":{"a":"}\""},"status":{"n":[@]}}"#, "services", false),
+    (#"{"metadata":{"managedFields":[{"time":"]@"}],"name":"a"}}"#, "services", false),
+    (#"{"status":{"n":"\\"},"spec":@}"#, "services", true),
+    (#"{"spec":{"status":{"n":@}}}"#, "services", true),
+    (#"{"metadata":{},"spec":{"managedFields":[@]}}"#, "services", true),
+    (#"{"a\"status":{"n":@}}"#, "services", true), (#"{"status":{"n":@"#, "services", true),
+    (#"{"status":{"n":@}}"#, "jobs", true),
+  ])
+  func `only the status and the managed fields are skipped`(
+    text: String, plural: String, counts: Bool
+  ) {
+    let digests = ["1", "2"].map {
+      ContentDigest.text(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
+    }
+    #expect((digests[0] != digests[1]) == counts)
+  }
+
   @Test func `a removed element returns to its place, and a later one stays`() {
     var reversal = FieldReversal()
     let result = reversal.revert(

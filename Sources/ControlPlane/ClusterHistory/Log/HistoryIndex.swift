@@ -25,7 +25,7 @@ struct HistoryIndex {
   struct Object {
     let key: Bytes
     fileprivate var last: Int32 = -1
-    fileprivate var digest: Int?
+    fileprivate var digest: ContentDigest?
   }
 
   private(set) var entries: [Entry] = []
@@ -65,8 +65,8 @@ struct HistoryIndex {
     entries.last { $0.time <= time && !$0.isObserved }?.revision ?? 0
   }
 
-  /// A cache of `DeclaredContent.digest` for the last version of the entry's object.
-  subscript(digestOf entry: Entry) -> Int? {
+  /// The cached digest of the last version of the entry's object.
+  subscript(digestOf entry: Entry) -> ContentDigest? {
     get { objects[Int(entry.object)].digest }
     set { objects[Int(entry.object)].digest = newValue }
   }
@@ -85,7 +85,8 @@ struct HistoryIndex {
   // MARK: - Writing
 
   /// Adds a record. After one that is older than the last, call `sort` before reading.
-  mutating func append(_ record: HistoryRecord, at location: Location, digest: Int? = nil) {
+  mutating func append(_ record: HistoryRecord, at location: Location, digest: ContentDigest? = nil)
+  {
     let entry = Entry(
       revision: record.revision, time: record.time, location: location,
       operation: record.operation, isObserved: record.isObserved)
@@ -125,7 +126,9 @@ struct HistoryIndex {
   }
 
   /// New keys and origins are copied, because they are slices of large buffers.
-  private mutating func append(_ new: Entry, key: Bytes, origin: Bytes, digest: Int? = nil) {
+  private mutating func append(
+    _ new: Entry, key: Bytes, origin: Bytes, digest: ContentDigest? = nil
+  ) {
     var entry = new
     entry.position = Int32(entries.count)
     entry.object = objectNumbers[key] ?? Int32(objects.count)

@@ -68,7 +68,7 @@ struct HistoryLog {
 
   // MARK: - Records
 
-  mutating func append(_ record: HistoryRecord, digest: Int? = nil) throws(HistoryError) {
+  mutating func append(_ record: HistoryRecord, digest: ContentDigest? = nil) throws(HistoryError) {
     if manifest.segments.last?.length ?? .max >= segmentBytes {
       try flush()
       manifest.segments.append(try createSegment())

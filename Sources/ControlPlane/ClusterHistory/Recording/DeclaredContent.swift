@@ -55,6 +55,8 @@ enum DeclaredContent {
     return declared
   }
 
+  static func canFinish(_ collection: Bytes) -> Bool { collection == pods || collection == jobs }
+
   /// Whether a Job or a pod has finished. An undo must know that, so it is recorded too.
   static func isFinished(_ object: JSONObject, in collection: Bytes) -> Bool {
     if collection == pods {
@@ -65,12 +67,4 @@ enum DeclaredContent {
       where: BatchV1.Job(object).status.conditions.isTrue)
   }
 
-  /// Returns a hash that changes with what is recorded. It has a secret seed in each process, so
-  /// nobody can hide a change behind a collision.
-  static func digest(_ object: JSONObject, in collection: Bytes) -> Int {
-    var hasher = Hasher()
-    hasher.combine(of(object))
-    hasher.combine(isFinished(object, in: collection))
-    return hasher.finalize()
-  }
 }

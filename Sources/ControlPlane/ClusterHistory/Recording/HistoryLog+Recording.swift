@@ -59,11 +59,22 @@ extension HistoryLog {
       return
     }
     guard change.operation != .remove else { return try append(change) }
-    var digest: Int?
+    var digest: ContentDigest?
     if change.operation == .update {
+      let (text, cached) = (
+        ContentDigest.text(of: value, in: collection), known.flatMap { index[digestOf: $0] }
+      )
+      if cached?.text == text { return }
       let object = DeclaredContent.object(in: value)
-      digest = DeclaredContent.digest(object, in: collection)
-      if let known, try self.digest(of: known, in: collection) == digest { return }
+      digest = ContentDigest(text: text, object, in: collection)
+      if let known {
+        let before =
+          if let cached { cached } else {
+            ContentDigest(
+              text: 0, DeclaredContent.object(in: try self.value(known)), in: collection)
+          }
+        if before.content == digest?.content { return index[digestOf: known] = digest }
+      }
       if object["metadata"]?["deletionTimestamp"]?.string != nil { change.operation = .terminate }
     }
     change.body = key.seal(value, context: change.key)
@@ -82,11 +93,4 @@ extension HistoryLog {
     try append(change)
   }
 
-  private mutating func digest(of entry: Entry, in collection: Bytes) throws(HistoryError) -> Int {
-    if let digest = index[digestOf: entry] { return digest }
-    let digest = DeclaredContent.digest(
-      DeclaredContent.object(in: try value(entry)), in: collection)
-    index[digestOf: entry] = digest
-    return digest
-  }
 }
