@@ -2171,7 +2171,7 @@ plane host (`keelson help apply`).
 
 - The plan shows one possible order of events. If workloads compete for the last free space, or only some of a
   workload's pods are stopped, the cluster can choose other pods.
-- The plan stops after 100,000 simulated writes, and says so.
+- The plan stops after 100,000 simulated writes, and reports that as a problem.
 
 """#),
   ManualPage(topic: "pods", aliases: [], chapter: "Workloads", title: "Pod lifecycle", text: #"""
@@ -9865,6 +9865,19 @@ With topology spread or anti-affinity, the scheduler scores only some of the nod
 
 In `python3 Bench/fairbench.py`, 500 clients repeatedly list 100,000 ConfigMaps. Under that load, requests from nodes,
 leader elections and health probes have a p99 latency of at most 39 ms.
+
+## Cluster history
+
+`python3 Bench/historybench.py` creates and updates 50 Deployments of 10 pods, with Services and ConfigMaps, in ten pairs of
+clusters with and without the history. Raw CPU times vary by up to 44% within a pair on two shared cores. Each ratio is
+therefore corrected by the CPU time of the controllers and the scheduler, which do the same work in both clusters.
+
+| Measurement | Result |
+|---|---|
+| CPU time that recording on one API server adds to the store and the control plane | Median 1.8%, at most 2.9% |
+| `keelson history` for an object with 100 versions among a million changes, including the command's start | Median 58 ms, at most 96 ms |
+| A million changes of 650-byte objects | 705 MiB on disk; 70 MiB of memory for the whole API server |
+| From `keelson up` until that history can be read | 3.9 s |
 
 ## Pod startup
 

@@ -85,6 +85,14 @@ class Objects(Case):
         path, revision = f"{API}/undo?resource=cm&namespace={self.namespace}", self.revision()
         self.assertEqual(len({self.cluster.call("GET", f"{path}&until={revision}&name={name}")["id"] for name in "xy"}), 2)
 
+    def test_an_object_that_a_direct_write_made_unreadable(self):
+        self.create(manifest("ConfigMap", "overwritten", data={"a": "1"}))
+        self.cluster.keelson("store", "put", f"/registry/configmaps/{self.namespace}/overwritten", "junk")
+        self.assertIn("remove it with 'keelson delete'", self.fails("undo", "cm/overwritten", "--yes"))
+        self.keelson("delete", "cm/overwritten")
+        self.keelson("undo", "cm/overwritten", "--yes")
+        self.assertEqual(self.data("overwritten"), {"a": "1"})
+
     def test_a_forced_replacement_is_one_change(self):
         self.create(manifest("ConfigMap", "replaced", data={"a": "1"}))
         self.kubectl("replace", "--force", "-f-", input=json.dumps(manifest("ConfigMap", "replaced", data={"a": "2"})))
@@ -212,7 +220,7 @@ class Volumes(Case):
         annotations = {"keelson.dev/recover-volume": volume, "volume.kubernetes.io/selected-node": node}
         self.create(claim("other") | {"metadata": {"name": "other", "annotations": annotations}})
         lab.until(lambda: "no longer has the deleted volume" in str(self.events("other")), lambda: self.events("other"))
-        self.keelson("undo", "pvc/mine", "--yes")
+        self.keelson("undo", "pvc/mine", "--yes", self.user("editor")[1])
         self.keelson("undo", "pod/mine", "--yes")
         self.wait_log("mine", "lines: 2")
 

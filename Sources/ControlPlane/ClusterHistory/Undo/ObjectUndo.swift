@@ -85,7 +85,7 @@ struct ObjectUndo {
       if target != nil, let byUser { conflict("changed it", byUser) }
       return (target, original, deletion) = (nil, nil, nil)
     }
-    guard let before = try reader.replaced(by: entry).map(reader.stored), !before.isEmpty else {
+    guard let before = try readableVersion(before: entry) else {
       return isVersionMissing = true
     }
     (original, isVersionMissing) = (before, false)
@@ -104,6 +104,15 @@ struct ObjectUndo {
     }
     target = reversal.revert(
       current, from: try reader.declared(entry), to: DeclaredContent.of(before))
+  }
+
+  /// Passes over values that a direct write to the store has made unreadable.
+  private func readableVersion(before entry: Entry) throws -> JSONObject? {
+    for version in sequence(first: entry, next: reader.replaced).dropFirst() {
+      let object = try reader.stored(version)
+      if object["metadata"]?["name"] == .string(key.name) { return object }
+    }
+    return nil
   }
 
   /// A field that ends with its current value is not overwritten, whatever the steps in between.

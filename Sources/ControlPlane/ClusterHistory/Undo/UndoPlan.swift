@@ -60,6 +60,13 @@ struct UndoPlan {
     guard !undo.isVersionMissing else {
       return problems.append("\(title): the history does not have its earlier version")
     }
+    // The view keeps the last version that it could read.
+    if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
+      !last.isObserved, last.revision > view[key]?.modRevision ?? 0
+    {
+      return problems.append(
+        "\(title): its stored value is unreadable; remove it with 'keelson delete', and undo that")
+    }
     var step = UndoStep(key: key, live: undo.live, target: undo.target)
     if let target = undo.target, let deletion = undo.deletion {
       guard let restored = try restore(target, undo, deletion) else { return }

@@ -33,6 +33,9 @@ public struct Forecast: Sendable {
   /// What the forecast cannot know.
   public private(set) var unknowns: [String] = []
 
+  /// Whether the forecast was stopped, because it needed too many writes.
+  public private(set) var isIncomplete = false
+
   /// A rollout that makes no progress for this long, after `minReadySeconds`, is stuck.
   private static let idleSeconds: Int64 = 60
 
@@ -65,7 +68,7 @@ public struct Forecast: Sendable {
         "persistentvolumeclaim/\(claim.meta.name) -n \(claim.meta.namespace): is deleted")
     }
     rejections.sort { $0.message < $1.message }
-    unknowns = unknowns(in: copy)
+    (unknowns, isIncomplete) = (unknowns(in: copy), copy.isOverLimit)
   }
 
   private mutating func write(
@@ -130,10 +133,6 @@ public struct Forecast: Sendable {
   private func unknowns(in copy: ClusterCopy) -> [String] {
     guard !changes.isEmpty else { return [] }
     var unknowns = Set(copy.skippedAdmission.map { "the decisions of \($0)" })
-    if copy.isOverLimit {
-      unknowns.insert(
-        "what happens after the first \(ClusterCopy.writesMax) writes; the plan is incomplete")
-    }
     for workload in workloads where workload.startedCount > 0 {
       unknowns.insert(
         "whether new containers start and pass their probes; the plan assumes that they do")
@@ -144,7 +143,7 @@ public struct Forecast: Sendable {
         unknowns.insert("how the autoscaler changes the replicas of \(workload.key.reference)")
       }
     }
-    for workload in workloads where workload.dependsOnOthers {
+    for workload in workloads where workload.dependsOnOthers && !copy.isOverLimit {
       unknowns.insert(
         "the outside scheduler or volume provisioner that \(workload.key.reference) waits for")
     }

@@ -22,8 +22,8 @@ struct CommandGroup {
       others: [.plan, .image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
     CommandGroup(
       title: "Troubleshooting",
-      common: [.doctor, .why, .history, .undo, .logs, .exec, .top, .page],
-      others: [.diff, .blame, .gone, .net]),
+      common: [.doctor, .why, .history, .logs, .exec, .page],
+      others: [.undo, .diff, .blame, .top, .gone, .net]),
     CommandGroup(title: "Store", common: [.store, .reconcile], others: []),
     CommandGroup(
       title: "Other", common: [.addOn, .version], others: [.registry, .completion, .simulate]),

@@ -58,6 +58,7 @@ extension ObjectAccess {
 extension Forecast {
   fileprivate var problems: [String] {
     var problems = refusals.map(\.description) + rejections.map { "\($0.key.title): \($0.message)" }
+    if isIncomplete { problems.append("the plan is incomplete, because too many pods change") }
     for workload in workloads {
       problems += workload.pending.sorted(by: <).map { reason, count in
         "\(workload.key.title): \(count == 1 ? "1 pod stays" : "\(count) pods stay") Pending: \(reason)"
