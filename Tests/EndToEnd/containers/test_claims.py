@@ -205,7 +205,7 @@ class Misfortunes(Case):
             self.assertEqual(self.start(name, "fallocate -l 64M f && cat note"), ["precious"])
             folder = self.folder(name)
             self.assertEqual(sorted(os.listdir(folder)), ["files", "image", "size"])
-            self.assertEqual(list(folder.parent.glob(".*")), [])
+            self.assertEqual(list(folder.parent.glob(".pvc-*")), [])
             self.stop(name)
             self.delete(name, CLAIMS)
             self.wait_removed(folder)

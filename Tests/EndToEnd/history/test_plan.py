@@ -76,16 +76,26 @@ class Seeded(PlanCase):
     def pods(self):
         return {pod["metadata"]["uid"]: pod for pod in self.get("")["items"]}
 
+    def controllers_are_current(self, count):
+        sets, *owners = (self.get("", each)["items"] for each in ("replicasets", "deployments", "statefulsets", "daemonsets"))
+        return (all(each["status"].get("observedGeneration") == each["metadata"]["generation"]
+                    for group in (sets, *owners) for each in group)
+                and all(each["status"]["replicas"] == each["spec"]["replicas"] for each in sets)
+                and all(each["status"].get("replicas", count) == count for group in owners for each in group))
+
     def settled_pods(self):
         """Waits until no pod is starting or stopping, and nothing has changed during several checks."""
         seen = Counter()
 
+        def current_revision():
+            return self.get("", "secrets")["metadata"]["resourceVersion"]
+
         def is_settled():
-            revision = self.get("", "secrets")["metadata"]["resourceVersion"]
+            revision = current_revision()
             seen[revision] += 1
-            return seen[revision] > 8 and all(
+            return seen[revision] > 8 and self.controllers_are_current(len(self.pods())) and all(
                 "deletionTimestamp" not in pod["metadata"] and (lab.ready(pod) or "Unschedulable" in str(pod["status"]))
-                for pod in self.pods().values())
+                for pod in self.pods().values()) and revision == current_revision()
 
         lab.until(is_settled, self.pods)
         return self.pods()
