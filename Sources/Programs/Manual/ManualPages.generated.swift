@@ -2169,8 +2169,8 @@ plane host (`keelson help apply`).
 
 ## Limits
 
-- The plan shows one possible order of events. If workloads compete for the last free space, or only some of a
-  workload's pods are stopped, the cluster can choose other pods.
+- The plan shows one possible order of events, in which controllers act before new pods become ready. If workloads
+  compete for the last free space, or only some of a workload's pods are stopped, the cluster can choose other pods.
 - The plan stops after 100,000 simulated writes, and reports that as a problem.
 
 """#),

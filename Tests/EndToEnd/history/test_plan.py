@@ -1,6 +1,7 @@
 """`keelson plan`, compared with what the cluster does when kubectl applies the same manifests."""
 
 import random
+import signal
 import subprocess
 from collections import Counter
 
@@ -44,11 +45,12 @@ class Seeded(PlanCase):
     NODES = 3
 
     def setUp(self):
-        agent = self.enterContext(subprocess.Popen(
+        self.agent = self.enterContext(subprocess.Popen(
             [lab.KEELSON, "agent", f"--hollow={self.NODES}", "--cacert=client-ca.crt", "--cert=clients/root.crt",
-             "--key=clients/root.key", "--endpoints", self.cluster.keelson("store", "member", "list").stdout.split(", ")[4]],
+             "--key=clients/root.key", "--node-lease-duration=10m",
+             "--endpoints", self.cluster.keelson("store", "member", "list").stdout.split(", ")[4]],
             cwd=f"{self.cluster.folder}/pki", stderr=subprocess.DEVNULL))
-        self.addCleanup(agent.kill)
+        self.addCleanup(self.agent.kill)
         lab.until(lambda: self.NODES == sum(lab.ready(node) and not node["spec"].get("taints")
                                             for node in self.get("", "nodes")["items"]), "the nodes")
         self.cores = int(self.get("hollow-1", "nodes")["status"]["allocatable"]["cpu"])
@@ -76,28 +78,40 @@ class Seeded(PlanCase):
     def pods(self):
         return {pod["metadata"]["uid"]: pod for pod in self.get("")["items"]}
 
-    def controllers_are_current(self, count):
+    def controllers_are_current(self):
+        count = sum("deletionTimestamp" not in pod["metadata"] for pod in self.pods().values())
         sets, *owners = (self.get("", each)["items"] for each in ("replicasets", "deployments", "statefulsets", "daemonsets"))
         return (all(each["status"].get("observedGeneration") == each["metadata"]["generation"]
                     for group in (sets, *owners) for each in group)
                 and all(each["status"]["replicas"] == each["spec"]["replicas"] for each in sets)
                 and all(each["status"].get("replicas", count) == count for group in owners for each in group))
 
-    def settled_pods(self):
-        """Waits until no pod is starting or stopping, and nothing has changed during several checks."""
+    def wait_until_quiet(self, holds):
+        """Waits until the condition holds, and nothing has changed during several checks."""
         seen = Counter()
 
         def current_revision():
             return self.get("", "secrets")["metadata"]["resourceVersion"]
 
-        def is_settled():
+        def is_quiet():
             revision = current_revision()
             seen[revision] += 1
-            return seen[revision] > 8 and self.controllers_are_current(len(self.pods())) and all(
-                "deletionTimestamp" not in pod["metadata"] and (lab.ready(pod) or "Unschedulable" in str(pod["status"]))
-                for pod in self.pods().values()) and revision == current_revision()
+            return seen[revision] > 8 and self.controllers_are_current() and holds() and revision == current_revision()
 
-        lab.until(is_settled, self.pods)
+        lab.until(is_quiet, self.pods)
+
+    def pods_after(self, made):
+        """Applies a manifest, and returns the pods once none is starting or stopping."""
+        # Hollow pods are ready at once. Unlike real ones, they would race with the controller when it
+        # scales a ReplicaSet up and then removes its unready pods.
+        self.agent.send_signal(signal.SIGSTOP)
+        self.apply(made)
+        if made["kind"] == "Deployment":
+            self.wait_until_quiet(lambda: True)
+        self.agent.send_signal(signal.SIGCONT)
+        self.wait_until_quiet(lambda: all(
+            "deletionTimestamp" not in pod["metadata"] and (lab.ready(pod) or "Unschedulable" in str(pod["status"]))
+            for pod in self.pods().values()))
         return self.pods()
 
     def test_it_predicts_the_restarts_and_the_pending_pods(self):
@@ -106,15 +120,13 @@ class Seeded(PlanCase):
             chance = random.Random(seed)
             kind = ["Deployment", "StatefulSet", "Deployment", "DaemonSet"][seed % 4]
             settings = self.draw(chance, kind) | {"cpu": self.cores / 4}
-            self.apply(self.manifest(kind, **settings))
-            after = self.settled_pods()
+            after = self.pods_after(self.manifest(kind, **settings))
             for step in range(4):
                 old = settings
                 while self.manifest(kind, **settings) == self.manifest(kind, **old):
                     settings = old | dict(chance.sample(sorted(self.draw(chance, kind).items()), 2))
                 before, predicted = after, self.plan(self.manifest(kind, **settings))["workloads"]
-                self.apply(self.manifest(kind, **settings))
-                after = self.settled_pods()
+                after = self.pods_after(self.manifest(kind, **settings))
                 actual = Counter(stopped=len(before.keys() - after.keys()),
                                  pending=sum(not lab.ready(pod) for uid, pod in after.items() if uid not in before))
                 with self.subTest(seed=seed, step=step, kind=kind, old=old, new=settings):
