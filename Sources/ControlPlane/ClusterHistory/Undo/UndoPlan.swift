@@ -17,7 +17,7 @@ struct UndoPlan {
   /// Later changes that the steps overwrite.
   private var conflicts: [String] = []
   private var notes: [String]
-  /// What cannot be brought back.
+  /// Messages about objects and data that cannot be restored.
   private var problems: [String]
   /// The objects whose deletion must finish before they can be created again.
   private var terminating: [String] = []

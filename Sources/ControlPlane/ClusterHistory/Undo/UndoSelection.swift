@@ -14,7 +14,7 @@ struct UndoSelection {
   /// Later changes are not selected, so that the undo does not select its own writes.
   let until: Int64
   private(set) var notes: [String] = []
-  /// What the request covers but cannot be undone.
+  /// Messages about requested changes that cannot be undone.
   private(set) var problems: [String] = []
   private let reader: HistoryReader
 
@@ -186,8 +186,8 @@ struct UndoSelection {
 extension HistoryReader {
   func undoTag(of entry: Entry) -> UndoTag? { UndoTag.of(index.origin(of: entry).client) }
 
-  /// Of the writes that make up a deletion, only the first counts. The deletion of a managed pod
-  /// does not, because its controller replaces it.
+  /// Whether an entry can be undone. Only the first write of a deletion can. The deletion of a
+  /// managed pod cannot, because its controller replaces it.
   func isUndoable(_ entry: Entry) -> Bool {
     guard isChange(entry), let key = key(of: entry) else { return false }
     return entry.operation.leavesActive

@@ -14,7 +14,7 @@ struct UndoStep {
   /// The field managers to restore afterwards. Otherwise the next server-side apply would conflict.
   var managedFields: JSONValue?
 
-  /// What workloads depend on comes before them. Webhooks come last, because they need workloads.
+  /// The sort key. Dependencies precede workloads, and webhooks follow the workloads they need.
   var order: (Int, Bytes) {
     let first: [Kind] = [
       .customResourceDefinition, .namespace, .priorityClass, .storageClass, .runtimeClass,

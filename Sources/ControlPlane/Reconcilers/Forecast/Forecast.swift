@@ -5,7 +5,7 @@ public import ReconcilerKit
 public import Registry
 import Schemas
 
-/// What applying manifests would cause, for `keelson plan`.
+/// The predicted effects of applying manifests, for `keelson plan`.
 public struct Forecast: Sendable {
   public struct Change: Sendable {
     public let key: ObjectKey
@@ -30,7 +30,7 @@ public struct Forecast: Sendable {
   /// The Services that have no ready endpoint at the end, and those that have none for a while.
   public private(set) var unservedServices: [ObjectKey] = []
   public private(set) var interruptedServices: [ObjectKey] = []
-  /// What the forecast cannot know.
+  /// Descriptions of the factors that are not predicted.
   public private(set) var unknowns: [String] = []
 
   /// Whether the forecast was stopped, because it needed too many writes.

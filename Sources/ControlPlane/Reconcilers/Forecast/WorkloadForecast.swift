@@ -3,7 +3,7 @@ import JSON
 public import Objects
 import ReconcilerKit
 
-/// What happens to the pods of one workload, or to a pod without an owner.
+/// The predicted changes to the pods of one workload, or to a pod without an owner.
 public struct WorkloadForecast: Sendable {
   public let key: ObjectKey
   /// The existing pods that are deleted, or whose containers are restarted with another image.

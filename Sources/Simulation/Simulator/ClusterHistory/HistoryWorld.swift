@@ -24,7 +24,7 @@ final class HistoryWorld {
   let store = DirectStore()
   let hosts: [Host]
   var report = HistorySimulation.Report()
-  /// What the user has declared; a nil spec is a deletion.
+  /// The user's changes, in order; a nil spec is a deletion.
   private(set) var changes: [(revision: Int64, name: String, spec: JSONValue?, user: String)] = []
   private var settings = HistorySettings()
   private var random: PRNG
