@@ -2,6 +2,13 @@
 // the "/" before it, and the Kelvin sign equals "K". Kernels, shells and Kubernetes work on bytes.
 
 extension StringProtocol where SubSequence == Substring {
+  /// The text without leading and trailing white space.
+  public var trimmed: Substring {
+    var rest = self[...].unicodeScalars.drop(while: \.properties.isWhitespace)
+    while rest.last?.properties.isWhitespace == true { rest.removeLast() }
+    return Substring(rest)
+  }
+
   /// Splits at each occurrence of an ASCII character.
   @inline(never)
   public func split(

@@ -72,9 +72,3 @@ public struct IgnoreRules: Sendable {
     return expression
   }
 }
-
-extension Substring {
-  fileprivate var trimmed: Substring {
-    drop(while: \.isWhitespace).dropLast(reversed().prefix(while: \.isWhitespace).count)
-  }
-}

@@ -1,12 +1,6 @@
 import Base
 
 extension StringProtocol where SubSequence == Substring {
-  var trimmed: Substring {
-    var rest = drop(while: \.isWhitespace)
-    while rest.last?.isWhitespace == true { rest.removeLast() }
-    return rest
-  }
-
   /// Splits at the first separator. The tail is nil if there is none.
   public func cut(at separator: Unicode.Scalar) -> (head: String, tail: String?) {
     guard let (head, tail) = split(atFirst: separator) else { return (String(self), nil) }

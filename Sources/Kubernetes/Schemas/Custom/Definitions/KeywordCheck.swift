@@ -175,12 +175,12 @@ struct KeywordCheck {
     of rule: JSONObject, on schema: JSONObject, _ findings: inout Findings
   ) {
     func isBlank(_ field: String) -> Bool { rule.has(field) && rule.text(field).trimmed.isEmpty }
-    let (text, message) = (rule.text("rule").trimmed, rule.text("message"))
+    let (text, message) = (String(rule.text("rule").trimmed), rule.text("message"))
     if text.isEmpty {
       findings.report(.required, "rule", "rule is not specified")
     } else if isBlank("message") {
       findings.invalid("message", message, "message must be non-empty if specified")
-    } else if message.trimmed.hasLineBreak {
+    } else if String(message.trimmed).hasLineBreak {
       findings.invalid("message", message, "message must not contain line breaks")
     } else if text.hasLineBreak, message.isEmpty {
       findings.report(

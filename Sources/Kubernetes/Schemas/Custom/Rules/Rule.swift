@@ -1,3 +1,4 @@
+import Base
 import CEL
 import JSON
 import Objects
@@ -64,7 +65,7 @@ struct Rule: Sendable {
   var hasOptionalOldSelf: Bool { source["optionalOldSelf"] == true }
 
   /// Errors name a rule by its message, or else by its text.
-  var title: String { source.text(source.text("message").isEmpty ? "rule" : "message").trimmed }
+  var title: String { String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed) }
 
   var errorType: FieldError.ErrorType { Self.reasons[source.text("reason")] ?? .invalid }
 
@@ -75,11 +76,5 @@ struct Rule: Sendable {
 }
 
 extension String {
-  var trimmed: String {
-    var rest = drop(while: \.isWhitespace)
-    while rest.last?.isWhitespace == true { rest.removeLast() }
-    return String(rest)
-  }
-
   var hasLineBreak: Bool { utf8.contains { $0 == 0x0A || $0 == 0x0D } }
 }

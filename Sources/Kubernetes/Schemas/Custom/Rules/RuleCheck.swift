@@ -147,7 +147,7 @@ struct RuleCheck {
     guard case .success(let expression)? = rule.message else { return nil }
     do {
       guard case .string(let bytes) = try evaluate(expression, variables) else { return nil }
-      let text = bytes.text.trimmed
+      let text = String(bytes.text.trimmed)
       return text.isEmpty || text.hasLineBreak || text.utf8.count > Self.messageBytesMax
         ? nil : text
     } catch {
