@@ -38,6 +38,7 @@ public enum ReconcilerTable {
       EndpointsReconciler(),
       FlowControlReconciler(),
       GarbageCollector(kinds: kinds),
+      GatewayReconciler(),
       AutoscalerReconciler(autoscaling, kinds: kinds),
       IngressReconciler(),
       JobReconciler(),

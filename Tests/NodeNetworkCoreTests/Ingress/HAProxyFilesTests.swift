@@ -23,15 +23,17 @@ import Testing
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.text) })
   }
 
-  @Test func `any path is one word of the map, and changes no configuration`() throws {
+  @Test func `any path is one Lua string, and changes no configuration`() throws {
+    func delimiters(_ files: [String: String]) throws -> [UInt8] {
+      try #require(files["table.lua"]).utf8.filter { $0 < 0x20 || $0 == UInt8(ascii: "\"") }
+    }
     var random = PRNG(seed: 1)
     let configuration = try #require(files()["haproxy.cfg"])
     for _ in 0..<300 {
       let bytes = (0..<12).map { _ in UInt8(random.below(256)) }
       let written = files(path: "/" + String(decoding: bytes, as: UTF8.self))
       #expect(written["haproxy.cfg"] == configuration)
-      let breaks = written["routes.map"]?.utf8.filter { $0 <= 0x20 || $0 == UInt8(ascii: "?") }
-      #expect(breaks == Array("? \n".utf8))
+      #expect(try delimiters(written) == delimiters(files()))
     }
   }
 

@@ -4,6 +4,7 @@ public import ReconcilerKit
 
 /// The annotations of an Ingress or its Service that were written for other controllers.
 public struct IngressAnnotations {
+  public let nginx: NginxAnnotations
   /// Whether one of them forbids plain HTTP.
   public private(set) var requiresHTTPS = false
   /// The names of those that have no effect and do not restrict access.
@@ -33,11 +34,14 @@ public struct IngressAnnotations {
     "force-https": "enabled",
   ]
 
-  public init(of ingress: JSONObject) {
+  /// Reads an Ingress or a Service. Keelson implements no annotation on a Service.
+  public init(of ingress: JSONObject, isService: Bool = false) {
+    nginx = NginxAnnotations(of: ingress)
+    let handled = isService ? [] : nginx.handled
     let annotations = ingress["metadata"]?["annotations"]
     requiresHTTPS = annotations?["kubernetes.io/ingress.allow-http"] == "false"
     let hasTLS = ingress["spec"]?["tls"]?[0] != nil
-    for annotation in annotations?.object?.members ?? [] {
+    for annotation in annotations?.object?.members ?? [] where !handled.contains(annotation.name) {
       guard let (domain, name) = annotation.name.lowercased().split(atFirst: "/"),
         Self.domains.contains(where: { ".\(domain)".hasSuffix(bytes: ".\($0)") })
       else { continue }
@@ -45,6 +49,8 @@ public struct IngressAnnotations {
       // In ingress-nginx, `ssl-redirect` applies only to an Ingress with TLS.
       if Self.httpsSettings[String(name)] == value, hasTLS || name != "ssl-redirect" {
         requiresHTTPS = true
+      } else if Self.httpsSettings[String(name)] != nil, value == "false" {
+        continue
       } else if Self.restrictsAccess(name, value) {
         unenforced.append(annotation.name)
       } else {
@@ -57,7 +63,9 @@ public struct IngressAnnotations {
   private static func restrictsAccess(_ name: Substring, _ value: String) -> Bool {
     if ["", "false", "off", "none"].contains(value) { return false }
     switch name {
-    case "policy", "methods": return true
+    case "policy", "methods", "proxy-ssl-protocols": return true
+    case "auth-cache-key", "auth-cache-duration", "auth-keepalive", "auth-always-set-cookie":
+      return false
     case "scheme": return value == "internal"
     case "router.entrypoints":
       let entryPoints = value.filter { $0 != " " }.split(byte: ",")
@@ -69,17 +77,21 @@ public struct IngressAnnotations {
 
   /// The reason why the Ingress must not be served, if there is one.
   public var refusal: String? {
-    guard !unenforced.isEmpty else { return nil }
+    guard !unenforced.isEmpty else {
+      return nginx.securityErrors.first.map { "\($0); until then, requests fail with status 503" }
+    }
     return "Keelson cannot enforce \(unenforced.sorted().prefix(3).joined(separator: ", ")); "
       + "requests fail with status 503 until you remove the annotations that restrict access "
       + "or use another ingress controller"
   }
 
-  /// The warning for a client that writes an Ingress which Keelson will refuse to serve.
+  /// The warning for a client that writes an Ingress with an unusable annotation.
   public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
     guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isOwn) == true else {
       return nil
     }
-    return Self(of: ingress).refusal.map { "this Ingress is not served: \($0)" }
+    let annotations = Self(of: ingress)
+    return annotations.refusal.map { "this Ingress is not served: \($0)" }
+      ?? annotations.nginx.errors.first.map { "\($0); the annotation is ignored" }
   }
 }

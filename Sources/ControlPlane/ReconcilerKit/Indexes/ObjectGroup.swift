@@ -32,8 +32,12 @@ public enum ObjectGroup: Hashable, Sendable {
   case servicesWithOtherAddresses
   /// The Deployments of a namespace that react when their ConfigMaps or Secrets change.
   case deploymentsFollowingSources(namespace: String)
-  /// The Ingresses that name this Service or Secret.
+  /// The Ingresses, Gateways and routes that name this Service, Secret or Gateway.
   case ingresses(naming: ObjectKey)
+  /// The Namespaces with the annotation of `HostReservations`.
+  case namespacesReservingHosts
+  /// The Services of type LoadBalancer.
+  case loadBalancers
   /// The HorizontalPodAutoscalers whose target, of any kind, has this name.
   case autoscalers(namespace: String, target: String)
   /// The Secrets that are meant to contain a token of this service account.
@@ -90,7 +94,12 @@ public enum ObjectGroup: Hashable, Sendable {
         object.meta[$0] == "true"
       }
       return follows ? [.deploymentsFollowingSources(namespace: key.namespace)] : []
-    case .ingress: return groups(ofIngress: NetworkingV1.Ingress(object).spec, in: key.namespace)
+    case .ingress: return groups(ofIngress: object, in: key.namespace)
+    case .namespace:
+      return object.meta.annotations[HostReservations.annotation] == nil
+        ? [] : [.namespacesReservingHosts]
+    case GatewayAPI.gateway, GatewayAPI.httpRoute, GatewayAPI.grpcRoute:
+      return Set(GatewayAPI.references(of: object)).map(ObjectGroup.ingresses)
     case .horizontalPodAutoscaler:
       let target = AutoscalingV2.HorizontalPodAutoscaler(object).spec.scaleTargetRef
       return [.autoscalers(namespace: key.namespace, target: target.name)]
@@ -100,10 +109,12 @@ public enum ObjectGroup: Hashable, Sendable {
 
   var isOfServices: Bool {
     switch self {
-    case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses: true
+    case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses, .loadBalancers:
+      true
     case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources, .ingresses,
       .autoscalers, .csiVolume, .attachments, .tokenSecrets, .grants, .proxyReports,
-      .reportsWithoutPolicies, .reservedClaims, .allocatedClaims, .slices, .pool:
+      .reportsWithoutPolicies, .reservedClaims, .allocatedClaims, .slices, .pool,
+      .namespacesReservingHosts:
       false
     }
   }
@@ -118,16 +129,29 @@ public enum ObjectGroup: Hashable, Sendable {
     return Array(Set(pods.map(ObjectGroup.reservedClaims) + pools))
   }
 
-  private static func groups(ofIngress spec: NetworkingV1.IngressSpec, in namespace: String)
+  private static func groups(ofIngress ingress: StoredObject, in namespace: String)
     -> [ObjectGroup]
   {
+    let spec = NetworkingV1.Ingress(ingress).spec
     let backends =
       spec.rules.flatMap { $0.http?.paths ?? [] }.map(\.backend) + [spec.defaultBackend ?? .empty]
     let services = backends.compactMap(\.service).map {
       ObjectKey(.service, namespace: namespace, name: $0.name)
     }
     let secrets = spec.tls.map { ObjectKey(.secret, namespace: namespace, name: $0.secretName) }
-    return Set(services + secrets).map(ObjectGroup.ingresses)
+    func words(_ name: String) -> [String] {
+      (ingress.meta.annotations["nginx.ingress.kubernetes.io/" + name] ?? "").trimmed.split(
+        byte: "/"
+      ).map(String.init)
+    }
+    var annotated = ["auth-secret", "proxy-ssl-secret"].map {
+      PodSources.key(.secret, words($0).last ?? "", in: namespace)
+    }
+    let authority = words("auth-url").dropFirst().first ?? ""
+    annotated.append(
+      ObjectKey(
+        serviceHost: authority.prefix { $0 != ":" && $0 != "?" }.lowercased(), from: namespace))
+    return Set(services + secrets + annotated.compactMap(\.self)).map(ObjectGroup.ingresses)
   }
 
   private static func groups(ofService spec: CoreV1.ServiceSpec) -> [ObjectGroup] {
@@ -138,6 +162,7 @@ public enum ObjectGroup: Hashable, Sendable {
       return isCanonical ? .servicesWithAddress(text) : .servicesWithOtherAddresses
     }
     return byAddress + ports.filter { $0 != 0 }.map(ObjectGroup.servicesWithNodePort)
+      + (spec.type == "LoadBalancer" ? [.loadBalancers] : [])
   }
 }
 
@@ -169,6 +194,15 @@ extension StoredObject {
 }
 
 extension ObjectKey {
+  /// Reads `NAME`, or `NAME.NAMESPACE.svc` with an optional cluster domain, as a Service.
+  public init?(serviceHost host: String, from namespace: String) {
+    let labels = host.split(byte: ".").map(String.init)
+    guard labels.count == 1 || labels.dropFirst(2).first == "svc", !host.contains(byte: "$"),
+      let key = PodSources.key(.service, labels[0], in: labels.dropFirst().first ?? namespace)
+    else { return nil }
+    self = key
+  }
+
   /// Reads a reference to a claim. Returns nil if no claim can have that name.
   public init?(claim reference: CoreV1.ObjectReference) {
     guard let key = PodSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)

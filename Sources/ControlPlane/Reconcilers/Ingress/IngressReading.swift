@@ -1,178 +1,203 @@
 import Base
+import HTTP
 import JSON
 import NetworkModel
 import ObjectRules
 import Objects
 import ReconcilerKit
+import Regex
 
 /// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
 /// becomes a fault, and leaves the other parts working.
 struct IngressReading {
   private(set) var record: IngressRecord
   private(set) var faults: [IngressFault] = []
-  /// The reason why every route answers 503, if there is one.
+  /// The reason why every route responds with 503, if there is one.
   private(set) var refusal: String?
-  private let namespace: String
+  let nginx: NginxAnnotations
+  private let ingress: StoredObject
   private let view: ClusterView
-  /// Many paths or certificates can name the same large object, so each is read once.
-  private var services: [String: BackendService] = [:]
-  private var secretData: [String: StringMap] = [:]
-  /// A lower bound on the size of `record.certificates`.
-  private var certificateBytes = 0
+  private var resolver: BackendResolver
+  /// Many certificates can name the same large Secret, so each is read once.
+  private var secrets: [String: IngressSecret] = [:]
+  /// A lower bound on the size of the record.
+  private var bytes = 0
 
   private static let redirect = "keelson.dev/https-redirect"
   private static let pathBytesMax = 1024
-  private static let secretBytesMax = 64 << 10
-  /// A transaction of the store holds three times as much.
-  private static let recordBytesMax = 512 << 10
+
+  private var namespace: String { ingress.meta.namespace }
 
   init(_ ingress: StoredObject, in view: ClusterView) {
-    (namespace, self.view) = (ingress.meta.namespace, view)
+    let annotations = IngressAnnotations(of: ingress.json)
+    (self.ingress, self.view, nginx, resolver) = (
+      ingress, view, annotations.nginx, BackendResolver(view)
+    )
     record = IngressRecord(seniority: ingress.createRevision, routes: [])
+    read(annotations)
     let spec = NetworkingV1.Ingress(ingress).spec
     let rules = spec.rules
     for rule in rules {
-      for path in rule.http?.paths ?? [] { read(path, host: rule.host) }
+      for path in rule.http?.paths ?? [] where bytes <= NodeRecords.bytesMax {
+        read(path, host: rule.host)
+      }
     }
     let hosts = rules.isEmpty ? [""] : Set(rules.map(\.host)).sorted()
     if let fallback = spec.defaultBackend {
-      let backend = resolve(fallback)
-      record.routes += hosts.map { IngressRoute(host: $0, .rest, to: backend) }
+      for host in hosts { record.routes.append(route(host, .rest, to: fallback)) }
     }
-    for entry in spec.tls where certificateBytes <= Self.recordBytesMax {
-      read(tls: entry, ruleHosts: hosts)
+    if nginx.redirectsWWW { addWWWRedirects(to: hosts) }
+    if refusal != nil {
+      // Without these routes, a shorter path of another Ingress could lead to the same Service.
+      record.policy = IngressPolicy()
+      record.routes = record.routes.map {
+        IngressRoute(host: $0.host, $0.match.literalStart, to: nil)
+      }
     }
-    read(annotationsOf: ingress)
-    if record.json.bytes.count > Self.recordBytesMax {
-      (record.routes, record.certificates) = ([], [])
-      faults = [
-        IngressFault(
-          .notServed, "its rules and certificates exceed 512 KiB; split it into several Ingresses")
-      ]
+    for entry in spec.tls where bytes <= NodeRecords.bytesMax { read(tls: entry, ruleHosts: hosts) }
+    applyReservations()
+    if bytes > NodeRecords.bytesMax || record.json.bytes.count > NodeRecords.bytesMax {
+      record = IngressRecord(seniority: record.seniority, routes: [])
+      faults = []
+      note(.notServed, "its rules and certificates exceed 512 KiB; split it into several Ingresses")
     }
   }
 
+  // MARK: - Rules
+
   private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
-    let path = entry.path
+    let path = entry.path.isEmpty ? "/" : entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
       return note(.badPath, "ignoring a path longer than \(Self.pathBytesMax) bytes: \(path)")
     }
-    if path.contains(where: "*(".contains) {
+    // ingress-nginx does not rewrite a path that equals the target.
+    let target = nginx.rewriteTarget == path ? nil : nginx.rewriteTarget
+    bytes += path.utf8.count + (target?.utf8.count ?? 0)
+    var route = route(
+      host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: entry.backend)
+    if let target { route.filters.append(.rewrite(.template, target)) }
+    if entry.pathType != "Exact", nginx.usesPatterns || target != nil {
+      do {
+        _ = try Pattern(path)
+        route.match = .pattern(path)
+      } catch {
+        note(.badPath, "the path \(path) returns 503: \(error)")
+        route = IngressRoute(host: host, route.match.literalStart, to: nil)
+      }
+    } else if path.contains(where: "*(".contains) {
       note(.badPath, "the path \(path) is matched literally, not as a pattern")
     }
-    let backend = resolve(entry.backend)
-    record.routes.append(
-      IngressRoute(
-        host: host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: backend))
+    record.routes.append(route)
   }
 
-  private mutating func resolve(_ backend: NetworkingV1.IngressBackend) -> IngressRoute.Backend? {
-    guard let name = backend.service?.name, let target = backend.service?.port else {
-      return refuse("resource backends are not supported; use a Service backend")
+  private mutating func route(
+    _ host: String, _ match: IngressRoute.Match, to reference: NetworkingV1.IngressBackend
+  ) -> IngressRoute {
+    do throws(IngressFault) {
+      guard let name = reference.service?.name, let port = reference.service?.port else {
+        throw IngressFault(
+          .badBackend, "resource backends are not supported; use a Service backend")
+      }
+      var backend = try resolver.resolve(
+        ObjectKey(.service, namespace: namespace, name: name),
+        port: port.name.isEmpty ? .int(Int32(port.number)) : .string(port.name),
+        scheme: nginx.backendScheme)
+      if record.policy.upstream != IngressPolicy.Upstream() { backend.owner = ingress.meta.name }
+      var route = IngressRoute(host: host, match, to: backend)
+      if [.https, .h2].contains(backend.scheme) {
+        route.filters = [.serverName(nginx.serverName ?? "\(name).\(namespace).svc")]
+      }
+      return route
+    } catch {
+      faults.append(error)
+      return IngressRoute(host: host, match, to: nil)
     }
-    guard let object = view[ObjectKey(.service, namespace: namespace, name: name)] else {
-      return refuse("service/\(name) does not exist in the namespace \(namespace)")
-    }
-    let service = services[name] ?? BackendService(object.json)
-    services[name] = service
-    if let refusal = service.refusal { return refuse("on service/\(name), \(refusal)") }
-    guard !service.isExternalName else {
-      return refuse(
-        "service/\(name) has the unsupported type ExternalName; "
-          + "use a Service with an EndpointSlice")
-    }
-    let wanted = target.name.isEmpty ? IntOrString.int(Int32(target.number)) : .string(target.name)
-    guard let port = service.ports[wanted] else {
-      return refuse("service/\(name) has no TCP port \(wanted); it has \(service.portList)")
-    }
-    let spoken = port.appProtocol?.lowercased() ?? ""
-    guard !["https", "kubernetes.io/wss"].contains(spoken) else {
-      return refuse(
-        "service/\(name) uses TLS on that port, but an Ingress cannot specify a CA to verify it; "
-          + "use a port without TLS, or a Service of type LoadBalancer")
-    }
-    return IngressRoute.Backend(
-      service: ServiceName(namespace: namespace, name: name), port: port.name,
-      scheme: ["kubernetes.io/h2c", "grpc"].contains(spoken) ? .h2c : .http)
   }
+
+  private mutating func addWWWRedirects(to hosts: [String]) {
+    let known = Set(hosts)
+    for host in hosts where !HostScope.isPattern(host) {
+      var route = IngressRoute(
+        host: host.removingPrefix("www.") ?? "www." + host, .prefix("/"), to: nil)
+      route.filters = [.redirect(to: "$scheme://\(host)$request_uri", status: 308)]
+      if !known.contains(route.host) { record.routes.append(route) }
+    }
+  }
+
+  private mutating func applyReservations() {
+    let reservations = HostReservations(in: view)
+    var denied: Set<String> = []
+    for host in Set(record.routes.map(\.host) + record.certificates.flatMap(\.hosts)).sorted() {
+      guard let objection = reservations.objection(to: host, in: [namespace]) else { continue }
+      denied.insert(host)
+      note(.hostReserved, objection)
+    }
+    record.routes.removeAll { denied.contains($0.host) }
+    for index in record.certificates.indices {
+      record.certificates[index].hosts.removeAll(where: denied.contains)
+    }
+    if !denied.isEmpty, record.routes.isEmpty { refusal = refusal ?? faults.last?.message }
+    if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest }) {
+      record.policy.scope = reservations.scope(of: [namespace])
+    }
+  }
+
+  // MARK: - Secrets and annotations
 
   private mutating func read(tls entry: NetworkingV1.IngressTLS, ruleHosts: [String]) {
     let name = entry.secretName
     guard !name.isEmpty else { return }
-    guard let secret = view[ObjectKey(.secret, namespace: namespace, name: name)] else {
-      return note(.badCertificate, "secret/\(name) does not exist in the namespace \(namespace)")
-    }
-    let data = secretData[name] ?? CoreV1.Secret(secret).data
-    secretData[name] = data
-    guard let chain = data["tls.crt"], let key = data["tls.key"],
-      chain.utf8.count + key.utf8.count <= Self.secretBytesMax
-    else {
-      return note(
-        .badCertificate, "secret/\(name) must contain tls.crt and tls.key, at most 48 KiB in total")
-    }
     let hosts = entry.hosts.isEmpty ? ruleHosts : entry.hosts
-    certificateBytes += hosts.reduce(chain.utf8.count + key.utf8.count) { $0 + $1.utf8.count + 1 }
-    record.certificates.append(.init(secret: name, hosts: hosts, chain: chain, key: key))
+    bytes += hosts.reduce(0) { $0 + $1.utf8.count + 1 }
+    if let thumbprint = ACMENames.thumbprint(for: ingress, in: view) {
+      record.routes += hosts.filter { !HostScope.isPattern($0) }.map {
+        IngressRoute(challengesFor: $0, thumbprint: thumbprint)
+      }
+    }
+    do throws(IngressFault) {
+      if secrets[name] == nil {
+        secrets[name] = try IngressSecret(
+          ObjectKey(.secret, namespace: namespace, name: name), in: view)
+      }
+      guard let certificate = try secrets[name]?.certificate(for: hosts) else { return }
+      bytes += certificate.chain.utf8.count + (certificate.key?.utf8.count ?? 0)
+      record.certificates.append(certificate)
+    } catch { faults.append(error) }
   }
 
-  private mutating func read(annotationsOf ingress: StoredObject) {
-    let foreign = IngressAnnotations(of: ingress.json)
+  private mutating func read(_ annotations: IngressAnnotations) {
     let redirect = ingress.meta.annotations[Self.redirect]
-    record.redirectsToHTTPS = redirect.map { $0.lowercased() != "false" } ?? foreign.requiresHTTPS
+    record.redirectsToHTTPS =
+      redirect.map { $0.lowercased() != "false" } ?? annotations.requiresHTTPS
     if let redirect, Bool(redirect.lowercased()) == nil {
       note(.ignoredAnnotation, "\(Self.redirect) must be true or false; treating it as true")
     }
-    if !foreign.ignored.isEmpty {
-      note(
-        .ignoredAnnotation,
-        "annotations of other controllers have no effect: \(listed(foreign.ignored))")
+    if !annotations.ignored.isEmpty {
+      note(.ignoredAnnotation, "these annotations have no effect: \(listed(annotations.ignored))")
     }
-    refusal = foreign.refusal
-    // Without these routes, a shorter path of another Ingress could lead to the same Service.
-    if refusal != nil { record.routes = record.routes.map(Self.blocked) }
+    for error in nginx.errors { note(.ignoredAnnotation, error) }
+    refusal = annotations.refusal
+    do { try readPolicy() } catch { refusal = refusal ?? error.message }
   }
 
-  /// The route without its backend. A regular expression blocks everything below its literal start.
-  private static func blocked(_ route: IngressRoute) -> IngressRoute {
-    var match = route.match
-    if case .prefix(let path) = match {
-      var literal = path.utf8.prefix { !"*+?([{|$\\".utf8.contains($0) }
-      if literal.count < path.utf8.count, literal.last == UInt8(ascii: ".") {
-        literal = literal.dropLast()
-      }
-      match = .prefix(String(decoding: literal, as: UTF8.self))
+  private mutating func readPolicy() throws(IngressFault) {
+    (record.policy.filters, record.policy.upstream) = (nginx.filters, nginx.upstream)
+    if let (key, isMap) = nginx.passwords {
+      record.policy.users = try IngressSecret(key, in: view).users(isMap: isMap)
     }
-    return IngressRoute(host: route.host, match, to: nil)
-  }
-
-  private mutating func refuse(_ message: String) -> IngressRoute.Backend? {
-    note(.badBackend, message)
-    return nil
+    if let url = nginx.authServer, let service = ObjectKey(serviceHost: url.host, from: namespace) {
+      record.policy.authBackend = try resolver.resolve(
+        service, port: .int(Int32(url.effectivePort ?? 80)),
+        scheme: url.scheme == "https" ? .https : nil)
+    }
+    if let (key, verifies) = nginx.backendTLS {
+      let secret = try IngressSecret(key, in: view)
+      if verifies { record.policy.upstream.authority = try secret.authority() }
+      if secret.hasKey { record.policy.upstream.client = try secret.certificate(for: []) }
+    }
   }
 
   private mutating func note(_ reason: IngressFault.Reason, _ message: String) {
     faults.append(IngressFault(reason, message))
-  }
-}
-
-/// The parts of a Service that the backends of an Ingress need.
-private struct BackendService {
-  let refusal: String?
-  let isExternalName: Bool
-  /// The TCP ports, by number and by name.
-  private(set) var ports: [IntOrString: CoreV1.ServicePort] = [:]
-  /// The first numbers of these ports, for a message.
-  let portList: String
-
-  init(_ service: JSONObject) {
-    refusal = IngressAnnotations(of: service).refusal
-    let spec = CoreV1.Service(service).spec
-    isExternalName = spec.type == "ExternalName"
-    let all = spec.ports.filter { $0.protocol == "TCP" || $0.protocol.isEmpty }
-    for port in all.reversed() {
-      ports[.int(Int32(port.port))] = port
-      if !port.name.isEmpty { ports[.string(port.name)] = port }
-    }
-    portList = all.isEmpty ? "none" : listed(all.map { String($0.port) }).truncated()
   }
 }

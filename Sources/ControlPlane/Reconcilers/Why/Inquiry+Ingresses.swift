@@ -31,11 +31,11 @@ extension Inquiry {
     }
     let hint = placement.faults.first.map { clause(of: $0.message) }
     guard isServed else {
-      let silence = placement.ports.keys.sorted().compactMap(trouble(ofNode:)).first
+      let silence = placement.records.keys.sorted().compactMap(trouble(ofNode:)).first
       let wait = Explanation("'keelson proxy' has not loaded it on any node yet", remedy: hint)
       return (absence(of: "ingress") ?? silence ?? wait).causing(state)
     }
-    let services = record.routes.compactMap(\.backend?.service).compactMap {
+    let services = record.backends.map(\.service).compactMap {
       view[ObjectKey(.service, namespace: $0.namespace, name: $0.name)]
     }
     if let empty = services.first(where: { readyEndpoints(of: $0) == 0 }) {

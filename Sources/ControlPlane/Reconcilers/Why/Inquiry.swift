@@ -47,7 +47,7 @@ public struct Inquiry {
     let own = object.objectKey?.kind == .namespace ? object.meta.name : object.meta.namespace
     let defined = [object.definedKind(in: types)].compactMap { $0 }
     let ofIngress: [(Kind, String?)] = [
-      (IngressClasses.kind, nil), (.service, own), (.secret, own),
+      (IngressClasses.kind, nil), (.service, nil), (.endpointSlice, nil), (.secret, own),
     ]
     let particular = object.objectKey?.kind == .ingress ? ofIngress : []
     let near: [(Kind, String?)] = own.isEmpty ? [] : nearby.map { ($0, own) }

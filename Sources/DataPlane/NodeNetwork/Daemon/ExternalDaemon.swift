@@ -29,9 +29,9 @@ struct ExternalDaemon: Sendable {
   }
 
   /// Runs the program until it exits or detaches. Returns nil on success, and otherwise the first
-  /// line of its output for which `reason` returns a value.
+  /// line of its output for which `reason` returns a value. `output` becomes its descriptor 3.
   func run(
-    _ arguments: [String], environment: [String] = [], in directory: String,
+    _ arguments: [String], environment: [String] = [], in directory: String, output: Int32? = nil,
     reason: (String) -> String? = { $0 }
   ) throws -> String? {
     guard let executable else {
@@ -42,7 +42,7 @@ struct ExternalDaemon: Sendable {
     var specification = ProcessSpecification(executable, arguments)
     specification.folder = directory
     specification.environment = environment
-    specification.descriptors = [nil, log.rawValue, log.rawValue]
+    specification.descriptors = [nil, log.rawValue, log.rawValue] + (output.map { [$0] } ?? [])
     // A start that outlived its proxy would race with the next proxy's, or with `keelson down`.
     specification.deathSignal = .kill
     let exit = try Process.spawn(specification).wait()

@@ -47,12 +47,14 @@ struct CertificateShelf: Sendable {
 
   private func admit(_ certificate: IngressRecord.Certificate) throws -> RouteTable.Verdict {
     let pem: Bytes
-    var field = "tls.crt"
+    var field = certificate.key == nil ? "ca.crt" : "tls.crt"
     do throws(CryptoError) {
       let chain = try Certificate.all(inPEM: Base64.decode(certificate.chain) ?? Bytes())
       field = "tls.key"
-      let key = try PrivateKey(pem: Base64.decode(certificate.key) ?? Bytes())
-      guard chain[0].belongs(to: key) else {
+      let key = try certificate.key.map { text throws(CryptoError) in
+        try PrivateKey(pem: Base64.decode(text) ?? Bytes())
+      }
+      guard key.map(chain[0].belongs) != false else {
         return .refused(reason: "tls.key does not match the first certificate in tls.crt")
       }
       pem = try Self.pem(chain, key)
@@ -64,7 +66,8 @@ struct CertificateShelf: Sendable {
     if Files.exists(haproxy.path(file)) { return .usable(file: file) }
     let trial = haproxy.path("trial.pem")
     try Files.replace(trial, with: pem)
-    guard try haproxy.accepts(HAProxyFiles.trial(ofCertificate: "trial.pem")) else {
+    let check = HAProxyFiles.trial(of: "trial.pem", isAuthority: certificate.key == nil)
+    guard try haproxy.accepts(check) else {
       try Files.remove(trial)
       return .refused(
         reason: "haproxy cannot load the certificate; its key or signature may be too weak")
@@ -73,10 +76,10 @@ struct CertificateShelf: Sendable {
     return .usable(file: file)
   }
 
-  /// Both are written anew, so that nothing else in a Secret reaches haproxy.
-  private static func pem(_ chain: [Certificate], _ key: PrivateKey) throws(CryptoError) -> Bytes {
+  /// Encodes both again, so that nothing else in a Secret reaches haproxy.
+  private static func pem(_ chain: [Certificate], _ key: PrivateKey?) throws(CryptoError) -> Bytes {
     var bytes: [UInt8] = []
     for certificate in chain { bytes += try certificate.pem().array }
-    return Bytes(bytes + (try key.pem().array))
+    return Bytes(bytes + (try key?.pem().array ?? []))
   }
 }

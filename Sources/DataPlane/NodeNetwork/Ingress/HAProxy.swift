@@ -32,7 +32,7 @@ struct HAProxy: Sendable {
 
   /// Starts a process from the folder's files, and returns its pid. It takes the listening sockets
   /// over from the one before it, which goes on as it is if the start fails.
-  func start() throws -> Int32 {
+  func start(logsAccess: Bool) throws -> Int32 {
     var arguments = signature + ["-p", path("haproxy.pid")]
     var former = try Self.daemon.processes(startedWith: signature)
     do {
@@ -44,7 +44,9 @@ struct HAProxy: Sendable {
     }
     // A socket of the same name would be shared, and the old process might get our next command.
     let fresh = path("admin-\(Hex.digits(Machine.randomWord())).sock")
-    if let alert = try run(arguments, environment: ["\(HAProxyFiles.socketVariable)=\(fresh)"]) {
+    let environment = ["\(HAProxyFiles.socketVariable)=\(fresh)"]
+    // The access log goes to the proxy's standard error, which is already collected and rotated.
+    if let alert = try run(arguments, environment: environment, output: logsAccess ? 2 : nil) {
       try Files.removeTree(fresh)
       throw Failure("haproxy failed to start: \(alert)")
     }
@@ -83,8 +85,10 @@ struct HAProxy: Sendable {
   }
 
   /// Returns nil if the program succeeds, and otherwise its first alert.
-  private func run(_ arguments: [String], environment: [String] = []) throws -> String? {
-    try Self.daemon.run(arguments, environment: environment, in: folder) { line in
+  private func run(_ arguments: [String], environment: [String] = [], output: Int32? = nil) throws
+    -> String?
+  {
+    try Self.daemon.run(arguments, environment: environment, in: folder, output: output) { line in
       // An alert begins with the pid, which would make each attempt's failure look new.
       line.hasPrefix("[ALERT]") ? String(line.drop { $0 != ":" }.dropFirst(2)) : nil
     }

@@ -44,24 +44,40 @@ struct HAProxyDriver: Sendable {
       }
       // Endpoints go first, so that they stay fresh even while a reload keeps failing.
       do { try update(to: order.endpoints) } catch { running = nil }
-      let merged = try merge(order.records)
-      if merged.table != running?.table { try reload(merged.table, order.endpoints) }
-      return .served(faults: merged.faults)
+      return .served(faults: try serve(merge(order.records), order.endpoints))
     } catch {
       merged = nil
       return .failed(reason: error is Errno ? "\(haproxy.folder): \(error)" : "\(error)")
     }
   }
 
+  /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
+  private mutating func serve(_ merged: Merged, _ endpoints: BackendEndpoints) throws -> [String:
+    [IngressFault]]
+  {
+    var (table, faults) = (merged.table, merged.faults)
+    while table != running?.table {
+      do {
+        try reload(table, endpoints)
+      } catch let failure as HAProxy.Failure {
+        guard table.removeListener(namedIn: failure.description, faults: &faults) else {
+          throw failure
+        }
+      }
+    }
+    return faults
+  }
+
   private mutating func update(to wanted: BackendEndpoints) throws {
     for (backend, present) in running?.endpoints ?? [:] {
-      guard let endpoints = wanted[backend], endpoints != present else { continue }
-      let servers = ServerList(backend)
+      guard let endpoints = wanted[backend], endpoints != present,
+        let servers = running?.table.servers(of: backend)
+      else { continue }
       for command in servers.commands(from: try haproxy.ask(servers.question), to: endpoints) {
         _ = try haproxy.ask(command)
       }
       // Answers are prose that differs between versions, so the outcome is read back instead.
-      guard ServerList.shows(endpoints, in: try haproxy.ask(servers.question)) else {
+      guard servers.shows(endpoints, in: try haproxy.ask(servers.question)) else {
         throw HAProxy.Failure("haproxy did not apply the endpoint update")
       }
       running?.endpoints[backend] = endpoints
@@ -71,7 +87,7 @@ struct HAProxyDriver: Sendable {
   private mutating func merge(_ records: [String: IngressRecord]) throws -> Merged {
     if let merged, merged.records == records { return merged }
     try haproxy.makeFolder()
-    let verdicts = try certificates.stock(Set(records.values.flatMap(\.certificates)))
+    let verdicts = try certificates.stock(Set(records.values.flatMap(\.allCertificates)))
     var faults: [String: [IngressFault]] = [:]
     let table = RouteTable(records, verdicts: verdicts, faults: &faults)
     let fresh = Merged(records: records, table: table, faults: faults)
@@ -86,6 +102,7 @@ struct HAProxyDriver: Sendable {
     }
     let used = table.backends
     running = Running(
-      pid: try haproxy.start(), table: table, endpoints: endpoints.filter { used.contains($0.key) })
+      pid: try haproxy.start(logsAccess: table.logsAccess), table: table,
+      endpoints: endpoints.filter { used.contains($0.key) })
   }
 }

@@ -2,7 +2,8 @@ import Base
 import NetworkModel
 
 /// The files from which haproxy 2.6 or later serves a `RouteTable`. They name each other relative
-/// to their folder. Hosts and paths stand only in a map and a list, never in the configuration.
+/// to their directory. Routes and filters are data for a fixed Lua script, in `Scripts/`. Only
+/// validated names, numbers and password hashes appear in the configuration.
 public struct HAProxyFiles {
   private let table: RouteTable
   private let endpoints: BackendEndpoints
@@ -11,7 +12,7 @@ public struct HAProxyFiles {
   public static let configurationName = "haproxy.cfg"
   /// This certificate is shown where no Ingress has one.
   public static let fallbackCertificate = "fallback.pem"
-  /// haproxy shuts itself into this folder, which holds nothing but a socket.
+  /// haproxy uses this directory as its root. It contains only sockets.
   public static let jail = "jail"
   /// This variable of the environment names the socket at which haproxy takes commands.
   public static let socketVariable = "ADMIN_SOCKET"
@@ -23,16 +24,25 @@ public struct HAProxyFiles {
   }
 
   public var all: [(name: String, text: String)] {
-    let sections = [Self.settings, listeners, forwarding, routing, Self.ownBackends] + backends
-    return [
-      ("routes.map", routes), ("certificates.list", certificates),
+    var sections = [
+      Self.settings, "defaults\n" + Self.defaults, passwords, listeners, Self.routing,
+      Self.ownBackends,
+    ]
+    if table.usesExternalAuth { sections.append(Self.authentication) }
+    sections += backends
+    let proxies: String = table.trustedProxies.map { "\($0)\n" }.joined()
+    let generated: [(name: String, text: String)] = [
+      ("table.lua", "return \(LuaLiteral.text(of: table.scriptData))\n"), ("hosts.map", hosts),
+      ("proxies.list", proxies), ("certificates.list", certificates),
       (Self.configurationName, sections.joined(separator: "\n\n") + "\n"),
     ]
+    return ingressScripts + generated
   }
 
   /// Returns a configuration that is valid exactly if haproxy can load this certificate.
-  public static func trial(ofCertificate file: String) -> String {
-    "frontend trial\n  timeout client 1s\n  bind unix@trial.sock ssl crt \(file)\n"
+  public static func trial(of file: String, isAuthority: Bool) -> String {
+    let options = isAuthority ? "crt \(fallbackCertificate) verify required ca-file" : "crt"
+    return "frontend trial\n  timeout client 1s\n  bind unix@trial.sock ssl \(options) \(file)\n"
   }
 
   // MARK: - The configuration
@@ -48,8 +58,11 @@ public struct HAProxyFiles {
       # Else the kernel would let us share a port with somebody else's haproxy.
       noreuseport
       ssl-default-bind-options ssl-min-ver TLSv1.2
+      lua-prepend-path ./?.lua
+      lua-load-per-thread router.lua
+    """
 
-    defaults
+  private static let defaults = """
       mode http
       balance roundrobin
       option idle-close-on-response
@@ -67,24 +80,32 @@ public struct HAProxyFiles {
 
   private var listeners: String {
     let families = [("0.0.0.0", "")] + (hasIPv6 ? [("[::]", " v6only")] : [])
-    let binds = families.map { address, option in
-      """
-        bind \(address):\(table.ports.http)\(option)
-        bind \(address):\(table.ports.https)\(option) ssl crt-list certificates.list alpn h2,http/1.1
-      """
+    let binds = table.listeners.flatMap { listener in
+      let tls = listener.usesTLS ? " ssl crt-list certificates.list alpn h2,http/1.1" : ""
+      return families.map {
+        "bind \($0):\(listener.port)\($1) name \(table.name(of: listener))\(tls)"
+      }
     }
-    return """
-      frontend ingress
-      \(binds.joined(separator: "\n"))
-        bind unix@\(Self.jail)/relay.sock name relay user haproxy mode 600
-      """
+    var lines =
+      ["frontend ingress"] + binds + [
+        "bind unix@\(Self.jail)/relay.sock name relay user haproxy mode 600",
+        "tcp-request connection expect-proxy layer4 if { src -f proxies.list }",
+      ]
+    if table.logsAccess { lines += Self.logging }
+    return lines.joined(separator: "\n  ")
   }
 
-  private var forwarding: String {
-    #"""
+  private static let logging = [
+    "log fd@3 len 4000 format raw local0", "option dontlognull",
+    "log-format '%[var(txn.log)] status=%ST bytes=%B ms=%Ta backend=%b endpoint=%si'",
+    "tcp-request content set-log-level silent",
+    "error-log-format 'access client=%ci error=%[fc_err]'",
+  ]
+
+  private static let routing = #"""
       acl relayed so_name -m str relay
       # A backend might read these as another host or path than the one that was matched.
-      http-request deny deny_status 400 if { req.fhdr(host) -m reg '[/?*,@[:space:]]' }
+      http-request deny deny_status 400 if { req.fhdr(host) -m reg '[/?*,@#\\[:space:]]' }
       http-request deny deny_status 400 if { path -i -m reg '(/|%2f)(\.|%2e){1,2}(/|%2f|;|$)' }
       http-request del-header Forwarded
       http-request del-header Proxy
@@ -94,44 +115,24 @@ public struct HAProxyFiles {
       http-request set-header X-Forwarded-Port %[dst_port] if !relayed
       http-request set-header X-Forwarded-Host %[req.fhdr(host)]
       http-request disable-l7-retry if !METH_GET
-      # After a reload, a kept-alive connection brings one more request to the old process. Its
-      # rules and endpoints may be long gone by then, so the newest process decides.
-      http-request allow if { stopping }
-    """#
-  }
-
-  private var routing: String {
-    let port = table.ports.https == 443 ? "" : ":\(table.ports.https)"
-    let route = "http-request set-var(txn.route,ifnotset)"
-    return #"""
-        http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("\.?(:\d*)?$","")'
-        http-request set-var(txn.wildcard) 'var(txn.host),regsub("^[^.]+\.","*.")'
-        http-request set-var(txn.path) path,concat(/?)
-        \#(route) var(txn.host),concat(,txn.path),map_beg(routes.map)
-        \#(route) var(txn.wildcard),concat(,txn.path),map_beg(routes.map)
-        \#(route) var(txn.path),map_beg(routes.map)
-        \#(route) str(?),concat(,txn.host),map_str(routes.map)
-        \#(route) str(?),concat(,txn.wildcard),map_str(routes.map)
-        \#(route) str(?),map_str(routes.map)
-      \#(table.targets.contains { $0.value.backend == nil } ? Self.blocking : "")
-        acl plain req.hdr(X-Forwarded-Proto) -m str http
-        acl redirects var(txn.route) -m end +redirect
-        http-request redirect prefix https://%[var(txn.host)]\#(port) code 308 if plain redirects
-        use_backend successor if { stopping }
-        use_backend %[var(txn.route),field(1,+)]
-        default_backend unmatched
-      """#
-  }
-
-  /// Rules that also apply a route without a backend to other spellings of its path. The route may
-  /// stand for an access restriction, and most backends read `//%61dmin` as `/admin`.
-  private static let blocking = #"""
-      http-request set-var(txn.decoded) 'path,regsub("%(?![0-9a-f]{2})|%00","%25",gi),url_dec'
-      http-request set-var(txn.clean) 'var(txn.decoded),regsub("(;[^/]*)?/+","/",g),concat(/?)'
-      http-request set-var(txn.meant,ifnotset) var(txn.host),concat(,txn.clean),map_beg(routes.map)
-      http-request set-var(txn.meant,ifnotset) var(txn.wildcard),concat(,txn.clean),map_beg(routes.map)
-      http-request set-var(txn.meant,ifnotset) var(txn.clean),map_beg(routes.map)
-      http-request set-var(txn.route) var(txn.meant) if { var(txn.meant),field(1,+) -m str unavailable }
+      http-request set-var(txn.listener) so_name if !relayed
+      http-request set-var(txn.listener) req.fhdr(Keelson-Listener) if relayed
+      http-request set-var(txn.listener,ifnotset) req.fhdr(X-Forwarded-Proto) if relayed
+      # After a reload, a keep-alive connection brings one more request to the old process. Its
+      # rules and endpoints may be out of date, so the newest process routes the request.
+      http-request set-var(txn.backend) str(successor) if { stopping }
+      acl routed var(txn.backend) -m found
+      http-request set-header Keelson-Listener %[var(txn.listener)] if routed
+      http-request allow if routed
+      http-request del-header Keelson-Listener
+      http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("\.?(:\d*)?$","")'
+      http-request set-var(txn.backend) var(txn.listener),concat(/,txn.host),map_str(hosts.map)
+      http-request allow if routed
+      http-request lua.route
+      http-request set-header Host %[var(txn.new_host)] if { var(txn.new_host) -m found }
+      http-response lua.edit_response if { var(txn.edits_response) -m found }
+      use_backend %[var(txn.backend)]
+      default_backend failed
     """#
 
   private static let ownBackends = #"""
@@ -139,26 +140,65 @@ public struct HAProxyFiles {
       option http-server-close
       server newest unix@/relay.sock
 
-    backend unmatched
-      http-request return status 404 content-type text/plain string "No Ingress matches.\n"
-
-    backend unavailable
+    # The script has failed, so the request may not have passed its access checks.
+    backend failed
+      http-request return status 500
     """#
 
+  /// The sections that forward the script's requests to authentication services.
+  private static let authentication = #"""
+    resolvers host
+      parse-resolv-conf
+
+    frontend authentication
+      bind unix@\#(jail)/auth.sock user haproxy mode 600
+      http-request set-var(txn.backend) req.fhdr(Keelson-Backend)
+      http-request set-var(txn.sni) req.fhdr(Keelson-Host)
+      http-request set-var(txn.port) req.fhdr(Keelson-Port)
+      http-request del-header Keelson- -m beg
+      http-request set-header Keelson-Subrequest true
+      use_backend %[var(txn.backend)]
+      default_backend external
+
+    backend external
+      http-request set-var(txn.address) var(txn.sni),ipmask(32)
+      http-request do-resolve(txn.address,host,ipv4) var(txn.sni) if !{ var(txn.address) -m found }
+      http-request return status 502 if !{ var(txn.address) -m ip 0.0.0.0/0 }
+      # The author of an Ingress must not reach services that only the node itself may use.
+      http-request return status 502 if { var(txn.address) -m ip 0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 }
+      http-request set-dst var(txn.address)
+      http-request set-dst-port var(txn.port)
+      no option redispatch
+      retries 0
+      use-server plain if { var(txn.backend) -m str http }
+      server plain 0.0.0.0:0 weight 0
+      server tls 0.0.0.0:0 ssl sni var(txn.sni) verify required ca-file @system-ca
+    """#
+
+  /// The hashes that only crypt(3) can check. Each user is named after its hash.
+  private var passwords: String {
+    let users = table.passwordHashes.map { "\n  user \(Hex.encode(Bytes($0))) password '\($0)'" }
+    return "userlist passwords" + users.joined()
+  }
+
   private var backends: [String] {
-    table.backends.map(ServerList.init).sorted { $0.name < $1.name }.map {
-      $0.section(with: endpoints[$0.backend] ?? [:])
-    }
+    let defaults = """
+      defaults services
+      \(Self.defaults)
+        http-request set-timeout server var(txn.timeout) if { var(txn.timeout) -m found }
+        http-request set-timeout tunnel var(txn.timeout) if { var(txn.timeout) -m int gt 3600000 }
+      """
+    return [defaults]
+      + table.backends.map(table.servers).sorted { $0.name < $1.name }.map {
+        $0.section(with: endpoints[$0.backend] ?? [:])
+      }
   }
 
   // MARK: - The lists
 
-  /// A key stands before those that begin it, so that the first match is also the longest.
-  private var routes: String {
-    table.targets.sorted { $0.key > $1.key }.map { key, target in
-      let backend = target.backend.map { ServerList($0).name } ?? "unavailable"
-      return "\(key) \(backend)\(target.redirectsToHTTPS ? "+redirect" : "")\n"
-    }.joined()
+  /// The hosts whose requests do not need the script.
+  private var hosts: String {
+    table.directHosts.map { "\($0.listener)/\($0.host) \($0.backend.name)\n" }.joined()
   }
 
   /// The first line is for clients that no other line serves. A certificate is shown only for the

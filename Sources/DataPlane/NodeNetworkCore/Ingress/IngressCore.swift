@@ -50,6 +50,7 @@ public struct IngressCore: Core, Sendable {
 
   /// This keeps a haproxy that ends right after each start from taking a whole processor.
   private static let restartPause = Duration.milliseconds(100)
+  private static let portRetryInterval = Duration.seconds(5)
 
   public init(node: String, entropy: UInt64) {
     random = PRNG(seed: entropy)
@@ -60,7 +61,7 @@ public struct IngressCore: Core, Sendable {
     let (now, known) = (moment.instant, store.revision)
     for event in events { take(event, now: now, &effects) }
     if store.revision != known {
-      endpoints.follow(Set(store.records.values.flatMap(\.routes).compactMap(\.backend)))
+      endpoints.follow(Set(store.records.values.flatMap(\.backends)))
       due = now
     }
     if store.records.isEmpty { store.report = nil }
@@ -87,6 +88,9 @@ public struct IngressCore: Core, Sendable {
       failures = 0
       finishOrder(&effects)
       store.report?.faults = faults
+      if faults.values.joined().contains(where: { $0.reason == .portUnavailable }) {
+        due = due ?? now + Self.portRetryInterval
+      }
     case .failed(let reason):
       if reason != store.report?.failure {
         let fields = [["reason", reason]]

@@ -1,25 +1,31 @@
 import Base
 public import NetworkModel
+import Objects
 
-/// The Ingresses of one node, merged. haproxy is reloaded only when this value changes.
-///
-/// A request is looked up as `<host><path>/?`, and the longest key that begins this text wins:
-///
-///     Prefix /docs or /docs/    example.com/docs/     takes /docs and /docs/a, but not /docsets
-///     Exact /docs               example.com/docs/?    is longer, and no path has a question mark
-///     the default backend       ?example.com          is asked for after all rules have failed
+/// The merged records of one node. haproxy is reloaded only when this value changes.
 public struct RouteTable: Equatable, Sendable {
   let ports: IngressRecord.Ports
-  private(set) var targets: [String: Target] = [:]
+  private(set) var owners: [String: Owner] = [:]
+  /// The routes, in their order of precedence within a host.
+  private(set) var entries: [Entry] = []
   /// The name of each host's certificate file.
   private(set) var certificates: [String: String] = [:]
+  private var backendFiles: [IngressRecord.Certificate: String] = [:]
+  /// The listeners besides the node's own two, with the records that use them.
+  private var additionalListeners: [IngressListener: [String]] = [:]
 
-  struct Target: Equatable {
-    let backend: IngressRoute.Backend?
+  /// The settings of the record that a route belongs to.
+  struct Owner: Equatable {
+    let policy: IngressPolicy
     let redirectsToHTTPS: Bool
   }
 
-  /// The outcome of a node's look at a certificate and its key.
+  struct Entry: Equatable {
+    let owner: String
+    var route: IngressRoute
+  }
+
+  /// The result of checking a certificate and its key.
   public enum Verdict: Equatable, Sendable {
     case usable(file: String)
     case refused(reason: String)
@@ -32,78 +38,141 @@ public struct RouteTable: Equatable, Sendable {
   ) {
     let ranked = records.sorted { ($0.value.seniority, $0.key) < ($1.value.seniority, $1.key) }
     ports = ranked.first?.value.ports ?? IngressRecord.Ports()
-    var oldestDefault: Target?
+    var claims: [String: Entry] = [:]
     for (name, record) in ranked {
-      var found: [IngressFault] = []
-      for route in record.routes {
-        let target = Target(backend: route.backend, redirectsToHTTPS: record.redirectsToHTTPS)
-        if route.match == .rest, oldestDefault == nil { oldestDefault = target }
-        if !targets.claim(route.key, for: target) { found.append(.lost(route.title)) }
+      owners[name] = Owner(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
+      var found = record.policy.upstream.certificates.flatMap { add($0, verdicts[$0]) }
+      let canConnect = found.isEmpty
+      for listener in record.listeners { found += add(listener, of: name) }
+      for var route in record.routes {
+        if !canConnect { route.targets = [] }
+        found += add(Entry(owner: name, route: route), claims: &claims)
       }
       for each in record.certificates { found += add(each, verdicts[each]) }
       if !found.isEmpty { faults[name] = found }
     }
-    // An Ingress whose default backend is meant for every host has gone first.
-    if let oldestDefault { _ = targets.claim("?", for: oldestDefault) }
+    // The oldest default backend also serves other hosts, after any that is meant for every host.
+    if var oldest = entries.first(where: { $0.route.match == .rest }) {
+      oldest.route.host = ""
+      entries.append(oldest)
+    }
+    let ranks = entries.enumerated().map { $1.route.precedence + [-$0] }
+    entries = entries.indices.sorted { ranks[$1].lexicographicallyPrecedes(ranks[$0]) }.map {
+      entries[$0]
+    }
   }
 
-  public var backends: Set<IngressRoute.Backend> { Set(targets.values.compactMap(\.backend)) }
+  private mutating func add(_ entry: Entry, claims: inout [String: Entry]) -> [IngressFault] {
+    // Gateway API allows overlapping routes, and defines their precedence.
+    if entry.route.listener == nil, !entry.route.isChallenge {
+      let key = entry.route.host + entry.route.key
+      if let first = claims[key] {
+        let isSame =
+          first.route.targets == entry.route.targets
+          && first.route.filters == entry.route.filters
+          && owners[first.owner] == owners[entry.owner]
+        return isSame ? [] : [.lost(entry.route.title)]
+      }
+      claims[key] = entry
+    }
+    entries.append(entry)
+    return []
+  }
 
-  private mutating func add(
-    _ certificate: IngressRecord.Certificate, _ verdict: Verdict?
-  ) -> [IngressFault] {
+  private mutating func add(_ certificate: IngressRecord.Certificate, _ verdict: Verdict?)
+    -> [IngressFault]
+  {
     switch verdict {
     case nil: preconditionFailure("every certificate has a verdict")
     case .refused(let reason):
       return [IngressFault(.badCertificate, "secret/\(certificate.secret) is unusable: \(reason)")]
     case .usable(let file):
-      return certificate.hosts.filter { !certificates.claim($0, for: file) }
+      if certificate.hosts.isEmpty { backendFiles[certificate] = file }
+      for host in certificate.hosts where certificates[host] == nil && certificate.key != nil {
+        certificates[host] = file
+      }
+      return certificate.hosts.filter { certificates[$0] != file }
         .map { .lost("the certificate for \($0.isEmpty ? "*" : $0)") }
     }
   }
-}
 
-extension Dictionary where Value: Equatable {
-  /// The first claim holds. Returns false for a later one that differs from it.
-  fileprivate mutating func claim(_ key: Key, for value: Value) -> Bool {
-    if self[key] == nil { self[key] = value }
-    return self[key] == value
+  // MARK: - Listeners
+
+  private var ownListeners: [IngressListener] {
+    [
+      IngressListener(port: ports.http, usesTLS: false),
+      IngressListener(port: ports.https, usesTLS: true),
+    ]
+  }
+
+  var listeners: [IngressListener] {
+    ownListeners + additionalListeners.keys.sorted { $0.port < $1.port }
+  }
+
+  /// Returns a listener's name in haproxy. Ports 80 and 443 stand for the node's own ports.
+  func name(of listener: IngressListener) -> String {
+    listener.isStandard || ownListeners.contains(listener) ? listener.scheme : "\(listener)"
+  }
+
+  private mutating func add(_ listener: IngressListener, of record: String) -> [IngressFault] {
+    guard name(of: listener) != listener.scheme else { return [] }
+    let other = IngressListener(port: listener.port, usesTLS: !listener.usesTLS)
+    guard additionalListeners[other] == nil, !ownListeners.contains(other) else {
+      return [
+        IngressFault(.portUnavailable, "port \(listener.port) already serves \(other.scheme)")
+      ]
+    }
+    additionalListeners[listener, default: []].append(record)
+    return []
+  }
+
+  /// Removes the Gateway listener that haproxy could not bind. Returns false if `alert` names none.
+  public mutating func removeListener(namedIn alert: String, faults: inout [String: [IngressFault]])
+    -> Bool
+  {
+    guard let (_, address) = alert.split(atLast: "["), alert.contains(bytes: "cannot bind socket"),
+      let listener = additionalListeners.keys.first(where: {
+        address.contains(bytes: ":\($0.port)]")
+      })
+    else { return false }
+    let fault = IngressFault(.portUnavailable, "port \(listener.port) is in use by another program")
+    for record in additionalListeners.removeValue(forKey: listener) ?? [] {
+      faults[record, default: []].insert(fault, at: 0)
+    }
+    return true
+  }
+
+  // MARK: - Backends and settings
+
+  public var backends: Set<IngressRoute.Backend> {
+    Set(
+      entries.flatMap(\.route.targets).compactMap(\.backend)
+        + owners.values.compactMap(\.policy.authBackend))
+  }
+
+  public func servers(of backend: IngressRoute.Backend) -> ServerList {
+    let settings =
+      owners["\(backend.service.namespace).\(backend.owner)"]?.policy.upstream ?? .init()
+    return ServerList(
+      backend: backend, settings: settings,
+      authorityFile: settings.authority.flatMap { backendFiles[$0] },
+      clientFile: settings.client.flatMap { backendFiles[$0] })
+  }
+
+  public var logsAccess: Bool { owners.values.contains(where: \.policy.logsAccess) }
+
+  var usesExternalAuth: Bool { owners.values.contains(where: \.policy.usesExternalAuth) }
+
+  var trustedProxies: [IPRange] { Set(owners.values.flatMap(\.policy.trustedProxies)).sorted() }
+
+  var passwordHashes: [String] {
+    Set(owners.values.flatMap(\.policy.users.values).filter { $0.cost > 0 }.map(\.text)).sorted()
   }
 }
 
 extension IngressFault {
   fileprivate static func lost(_ claim: String) -> IngressFault {
     IngressFault(
-      .conflict, "an older Ingress, or an earlier entry in this Ingress, already sets \(claim)")
-  }
-}
-
-extension IngressRoute {
-  fileprivate var key: String {
-    switch match {
-    case .exact(let path): return host + Self.encoded(path) + "/?"
-    case .prefix(let path):
-      var stem = Self.encoded(path)
-      while stem.last == "/" { stem.removeLast() }
-      return host + stem + "/"
-    case .rest: return "?" + host
-    }
-  }
-
-  fileprivate var title: String {
-    let host = host.isEmpty ? "*" : host
-    return switch match {
-    case .exact(let path), .prefix(let path): "the rule for \(host)\(path)"
-    case .rest: "the default backend for \(host)"
-    }
-  }
-
-  /// Spells a path as browsers send it (WHATWG URL, "path percent-encode set"). That leaves no
-  /// space, line break or comment sign, which are all that has a meaning in haproxy's maps.
-  private static func encoded(_ path: String) -> String {
-    path.utf8.map { byte in
-      (0x21...0x7E).contains(byte) && !"\"#<>?`{}".utf8.contains(byte)
-        ? String(UnicodeScalar(byte)) : "%" + Hex.encode(Bytes([byte])).uppercased()
-    }.joined()
+      .conflict, "an older Ingress or Gateway, or an earlier entry, already sets \(claim)")
   }
 }

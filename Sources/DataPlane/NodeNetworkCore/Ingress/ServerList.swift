@@ -1,26 +1,29 @@
 public import Base
-public import NetworkModel
+import NetworkModel
 import Objects
 
-/// Spells the servers of one backend for haproxy: in its configuration, and in the commands that
+/// Describes the servers of one backend for haproxy: in its configuration, and in the commands that
 /// change them while it runs (management.txt, section 9.3).
 public struct ServerList {
   let backend: IngressRoute.Backend
+  let settings: IngressPolicy.Upstream
+  let authorityFile: String?
+  let clientFile: String?
 
-  public init(_ backend: IngressRoute.Backend) {
-    self.backend = backend
-  }
-
-  var name: String {
-    "\(backend.service.namespace)_\(backend.service.name)_\(backend.port)_\(backend.scheme)"
-  }
+  var name: String { backend.name }
 
   /// haproxy answers this command with the `listing` that the functions below take.
   public var question: String { "show servers state \(name)" }
 
   func section(with endpoints: [IPEndpoint: Int]) -> String {
-    let servers = endpoints.sorted(by: <).map { "\n  server \(definition(of: $0, weight: $1))" }
-    return "backend \(name)" + servers.joined()
+    var lines = ["backend \(name) from services"]
+    if let seconds = settings.connectSeconds { lines.append("timeout connect \(seconds)s") }
+    if settings.limitsBody { lines.append("filter lua.body_limit") }
+    if settings.isSticky {
+      lines.append("use-server %[var(txn.server)] if { var(txn.server) -m found }")
+    }
+    lines += distinct(endpoints).map { "server \(definition(of: $0, weight: $1))" }
+    return lines.joined(separator: "\n  ")
   }
 
   /// New servers come first, so that the backend is never empty in between. haproxy refuses to
@@ -28,8 +31,8 @@ public struct ServerList {
   public func commands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
     var present = Self.servers(in: listing)
     var commands: [String] = []
-    for (endpoint, weight) in endpoints.sorted(by: <) {
-      let server = Self.name(of: endpoint)
+    for (endpoint, weight) in distinct(endpoints) {
+      let server = name(of: endpoint)
       let state = present.removeValue(forKey: server)
       if state == nil {
         commands.append("add server \(name)/\(definition(of: endpoint, weight: weight))")
@@ -45,8 +48,9 @@ public struct ServerList {
   }
 
   /// Tells whether exactly these endpoints get requests, by these weights.
-  public static func shows(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
-    let enabled = servers(in: listing).filter(\.value.isEnabled)
+  public func shows(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
+    let enabled = Self.servers(in: listing).filter(\.value.isEnabled)
+    let endpoints = distinct(endpoints)
     return enabled.count == endpoints.count
       && endpoints.allSatisfy { enabled[name(of: $0)]?.weight == $1 }
   }
@@ -59,18 +63,40 @@ public struct ServerList {
     return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
   }
 
-  private static func name(of endpoint: IPEndpoint) -> String {
-    "\(endpoint.address)_\(endpoint.port)"
+  /// The name of a server. With session affinity it is the cookie's value, and so it is a hash.
+  private func name(of endpoint: IPEndpoint) -> String {
+    let plain = "\(endpoint.address)_\(endpoint.port)"
+    guard settings.isSticky else { return plain }
+    var random = PRNG(seed: UInt64(CRC32C.checksum(Bytes(name + plain))))
+    return Hex.digits(random.next())
+  }
+
+  /// Sorts the endpoints, and drops hash collisions, which would keep haproxy from starting.
+  private func distinct(_ endpoints: [IPEndpoint: Int]) -> [(key: IPEndpoint, value: Int)] {
+    var names: Set<String> = []
+    return endpoints.sorted(by: <).filter { names.insert(name(of: $0.key)).inserted }
   }
 
   private func definition(of endpoint: IPEndpoint, weight: Int) -> String {
+    let verification = authorityFile.map { "required ca-file \($0)" } ?? "none"
+    let tls =
+      " ssl sni var(txn.sni) verify \(verification)" + (clientFile.map { " crt \($0)" } ?? "")
     let options =
       switch backend.scheme {
       case .http: ""
       case .h2c: " proto h2"
+      case .https: tls
+      case .h2: tls + " alpn h2"
       }
     // A server that is added by a command lacks these defaults, and would reuse no connection.
     let pooling = "pool-max-conn -1 pool-purge-delay 5s"
-    return "\(Self.name(of: endpoint)) \(endpoint) weight \(weight) \(pooling)\(options)"
+    return "\(name(of: endpoint)) \(endpoint) weight \(weight) \(pooling)\(options)"
+  }
+}
+
+extension IngressRoute.Backend {
+  /// The name in haproxy's configuration.
+  var name: String {
+    "\(service.namespace)_\(service.name)_\(port)_\(scheme)" + (owner.isEmpty ? "" : "_\(owner)")
   }
 }

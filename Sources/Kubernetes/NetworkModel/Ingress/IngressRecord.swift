@@ -1,8 +1,8 @@
 import Base
 public import JSON
 
-/// All that a node needs to serve one Ingress. Rules and certificates share one value, so that a
-/// node never has a new rule without its certificate.
+/// The data that a node needs to serve one Ingress, Gateway or route. Rules and certificates share
+/// one value, so that a node never has a new rule without its certificate.
 public struct IngressRecord: Hashable, Sendable {
   /// The revision at which the Ingress was created. The older one keeps what two of them claim.
   public var seniority: Int64
@@ -10,18 +10,36 @@ public struct IngressRecord: Hashable, Sendable {
   public var certificates: [Certificate] = []
   public var redirectsToHTTPS = false
   public var ports = Ports()
+  public var policy = IngressPolicy()
+  /// The listeners of a Gateway.
+  public var listeners: [IngressListener] = []
 
   /// The contents of a TLS Secret, and the hosts that it is shown for.
   public struct Certificate: Hashable, Sendable {
     public let secret: String
     /// An empty name stands for all hosts that have no certificate of their own.
-    public let hosts: [String]
+    public var hosts: [String]
     /// The chain and the key are in Base64, as the Secret has them.
     public let chain: String
-    public let key: String
+    /// Nil for a bundle of CA certificates.
+    public let key: String?
 
-    public init(secret: String, hosts: [String], chain: String, key: String) {
+    public init(secret: String, hosts: [String], chain: String, key: String?) {
       (self.secret, self.hosts, self.chain, self.key) = (secret, hosts, chain, key)
+    }
+
+    init(_ json: JSONValue) {
+      self.init(
+        secret: json["secret"]?.string ?? "",
+        hosts: json.list("hosts").compactMap(\.string).filter(IngressRoute.isHost),
+        chain: json["chain"]?.string ?? "", key: json["key"]?.string)
+    }
+
+    var json: JSONValue {
+      [
+        "secret": .string(secret), "hosts": .array(hosts.map(JSONValue.string)),
+        "chain": .string(chain), "key": key.map(JSONValue.string) ?? .null,
+      ]
     }
   }
 
@@ -45,33 +63,44 @@ public struct IngressRecord: Hashable, Sendable {
     (self.seniority, self.routes) = (seniority, routes)
   }
 
-  /// Reads a stored record. Parts that make no sense count as absent.
+  /// Reads a stored record, and leaves out its invalid parts.
   public init(_ json: JSONValue) {
     seniority = json["seniority"]?.int64 ?? .max
-    routes = (json["routes"]?.array ?? []).compactMap(IngressRoute.init)
-    certificates = (json["certificates"]?.array ?? []).map {
-      Certificate(
-        secret: $0["secret"]?.string ?? "",
-        hosts: ($0["hosts"]?.array ?? []).compactMap(\.string).filter(IngressRoute.isHost),
-        chain: $0["chain"]?.string ?? "", key: $0["key"]?.string ?? "")
-    }
+    routes = (json.list("routes") + json.list("filteredRoutes")).compactMap(IngressRoute.init)
+    certificates = json.list("certificates").map(Certificate.init)
     redirectsToHTTPS = json["redirect"] == true
     ports = json["ports"]?.string.flatMap(Ports.init) ?? Ports()
+    policy = IngressPolicy(json["policy"] ?? .null)
+    listeners = json.list("listeners").compactMap { $0.string.flatMap(IngressListener.init) }
   }
 
+  /// The stored form. A node of an earlier release ignores policies, so it must not find the
+  /// backend of a restricted route, or any route of a Gateway.
   public var json: JSONObject {
     var json = JSONObject()
     json["seniority"] = .number(JSONNumber(seniority))
-    json["routes"] = .array(routes.map(\.json))
-    json["certificates"] = .array(
-      certificates.map {
-        [
-          "secret": .string($0.secret), "hosts": .array($0.hosts.map(JSONValue.string)),
-          "chain": .string($0.chain), "key": .string($0.key),
-        ]
-      })
+    let groups = Dictionary(grouping: routes) { $0.listener != nil || $0.isChallenge }
+      .mapValues { JSONValue.array($0.map { $0.json(isRestricted: policy.restrictsAccess) }) }
+    json["routes"] = groups[false] ?? []
+    json["filteredRoutes"] = groups[true]
+    json["certificates"] = .array(certificates.map(\.json))
     json["redirect"] = .bool(redirectsToHTTPS)
     json["ports"] = .string(ports.description)
+    if policy != IngressPolicy() { json["policy"] = policy.json }
+    if !listeners.isEmpty { json["listeners"] = .array(listeners.map { .string("\($0)") }) }
     return json
+  }
+
+  public var backends: [IngressRoute.Backend] {
+    (routes.flatMap(\.targets).map(\.backend) + [policy.authBackend]).compactMap(\.self)
+  }
+
+  /// The certificates for clients and for backends.
+  public var allCertificates: [Certificate] { certificates + policy.upstream.certificates }
+
+  /// Whether a node of an earlier release would serve the record incompletely.
+  public var needsFilters: Bool {
+    policy != IngressPolicy() || !listeners.isEmpty
+      || routes.contains { $0.listener != nil || !$0.filters.isEmpty }
   }
 }

@@ -11,6 +11,9 @@ public struct IngressReport: Equatable, Sendable {
   /// The parts that were left out, by the names of their records.
   public var faults: [String: [IngressFault]] = [:]
 
+  /// Whether the node understands filters and Gateway routes. Earlier releases do not.
+  public private(set) var supportsFilters = true
+
   /// These bounds keep a report well below the size of a value in the store.
   private static let recordsMax = 300
   private static let faultsMax = 3
@@ -22,6 +25,7 @@ public struct IngressReport: Equatable, Sendable {
   public init(_ json: JSONObject) {
     revision = json["revision"]?.int64 ?? 0
     failure = json["failure"]?.string
+    supportsFilters = json["filters"] == true
     for member in json["faults"]?.object?.members ?? [] {
       faults[member.name] = member.value.array?.prefix(Self.faultsMax).compactMap { pair in
         let reason = pair[0]?.string.flatMap(IngressFault.Reason.init)
@@ -39,13 +43,14 @@ public struct IngressReport: Equatable, Sendable {
     var json = JSONObject()
     json["revision"] = .number(JSONNumber(revision))
     json["failure"] = failure.map(JSONValue.string)
+    json["filters"] = .bool(supportsFilters)
     json["faults"] = .object(lists)
     return json
   }
 }
 
 /// Something that is wrong with an Ingress. Its owner learns of it by an event.
-public struct IngressFault: Hashable, Sendable {
+public struct IngressFault: Error, Hashable, Sendable {
   public let reason: Reason
   public let message: String
 
@@ -55,6 +60,8 @@ public struct IngressFault: Hashable, Sendable {
     case badPath = "BadPath"
     case badCertificate = "BadCertificate"
     case conflict = "Conflict"
+    case portUnavailable = "PortUnavailable"
+    case hostReserved = "HostReserved"
     case ignoredAnnotation = "IgnoredAnnotation"
   }
 

@@ -1,77 +1,148 @@
+import Base
 import JSON
 public import Objects
 
-/// One rule of an Ingress, or its default backend for one host.
+/// One rule of an Ingress, its default backend for one host, or one match of a Gateway's route.
 ///
-/// Names end up in haproxy's configuration. The API has checked them, and a node checks them again
-/// when it reads a route, so that its safety rests on nobody else.
+/// Names end up in haproxy's configuration. The API has validated them, and a node validates them
+/// again when it reads a route, so that it does not depend on other components for its safety.
 public struct IngressRoute: Hashable, Sendable {
-  /// This is a name, a wildcard such as `*.example.com`, or empty for every host.
-  public let host: String
-  public let match: Match
-  /// This is nil where the Ingress names something that cannot be served.
-  public let backend: Backend?
+  /// A name, a wildcard such as `*.example.com`, or an empty string for every host.
+  public var host: String
+  public var match: Match
+  public var targets: [Target]
+  /// The Gateway's listener. Nil for an Ingress, which uses the node's HTTP and HTTPS ports.
+  public var listener: IngressListener?
+  public var conditions: [RouteCondition] = []
+  /// The filters that run after those of the record's policy.
+  public var filters: [RouteFilter] = []
+  /// The hosts that belong to more specific listeners of the same Gateway.
+  public var scope = HostScope()
 
   public enum Match: Hashable, Sendable {
     case exact(String)
     case prefix(String)
-    /// The route takes the requests that no rule matches.
+    /// A regular expression. For an Ingress it ignores case and matches the start of the path.
+    case pattern(String)
+    /// The requests that no rule matches.
     case rest
+
+    /// A match that includes the paths below the literal start of a regular expression.
+    public var literalStart: Match {
+      switch self {
+      case .exact, .rest: return self
+      case .prefix(let path), .pattern(let path):
+        var literal = path.utf8.prefix { !"*+?([{|$\\".utf8.contains($0) }
+        if literal.count < path.utf8.count, literal.last == UInt8(ascii: ".") {
+          literal = literal.dropLast()
+        }
+        return .prefix(String(decoding: literal, as: UTF8.self))
+      }
+    }
+  }
+
+  /// A backend and its share of the route's requests.
+  public struct Target: Hashable, Sendable {
+    /// Nil if the reference is invalid. Requests for this target then fail.
+    public let backend: Backend?
+    public let weight: Int64
+
+    public init(_ backend: Backend?, weight: Int64 = 1) {
+      (self.backend, self.weight) = (backend, min(max(weight, 0), 1_000_000))
+    }
   }
 
   /// One port of a Service.
   public struct Backend: Hashable, Sendable {
     public let service: ServiceName
-    /// EndpointSlices know the port by this name. A Service's only port may have an empty one.
+    /// The port's name in EndpointSlices. A Service's only port may have an empty name.
     public let port: String
     public let scheme: Scheme
+    /// The Ingress whose `IngressPolicy.Upstream` applies, or an empty string.
+    public var owner = ""
 
     public init(service: ServiceName, port: String, scheme: Scheme = .http) {
       (self.service, self.port, self.scheme) = (service, port, scheme)
     }
-  }
 
-  /// The protocol that a backend's endpoints speak.
-  public enum Scheme: String, Sendable {
-    case http, h2c
-  }
-
-  public init(host: String, _ match: Match, to backend: Backend?) {
-    (self.host, self.match, self.backend) = (host, match, backend)
-  }
-
-  init?(_ json: JSONValue) {
-    guard let host = json["host"]?.string, Self.isHost(host) else { return nil }
-    self.host = host
-    match =
-      json["exact"]?.string.map(Match.exact) ?? json["prefix"]?.string.map(Match.prefix) ?? .rest
-    let names = (json["backend"]?.array ?? []).compactMap(\.string)
-    if names.count == 4, names.allSatisfy(Self.isName), let scheme = Scheme(rawValue: names[3]) {
-      backend = Backend(
+    init?(_ json: JSONValue?) {
+      let names = (json?.array ?? []).compactMap(\.string)
+      guard names.count >= 4, names.allSatisfy(isName), let scheme = Scheme(rawValue: names[3])
+      else { return nil }
+      self.init(
         service: ServiceName(namespace: names[0], name: names[1]), port: names[2], scheme: scheme)
-    } else {
-      backend = nil
+      if names.count > 4 { owner = names[4] }
+    }
+
+    var names: [JSONValue] {
+      [service.namespace, service.name, port, scheme.rawValue, owner].map(JSONValue.string)
     }
   }
 
-  var json: JSONValue {
+  /// The protocol of a backend's endpoints.
+  public enum Scheme: String, Sendable {
+    case http, h2c, https, h2
+  }
+
+  public init(host: String, _ match: Match, to backend: Backend?) {
+    (self.host, self.match, targets) = (host, match, [Target(backend)])
+  }
+
+  /// Creates the route that responds to ACME HTTP-01 challenges for an account.
+  public init(challengesFor host: String, thumbprint: String) {
+    self.init(host: host, .prefix("/.well-known/acme-challenge"), to: nil)
+    filters = [.acmeChallenge(thumbprint: thumbprint)]
+  }
+
+  /// Whether the route responds to ACME challenges. The record's policy does not apply to it.
+  public var isChallenge: Bool { filters.first?.name == "acme_challenge" }
+
+  init?(_ json: JSONValue) {
+    guard let host = json["host"]?.string, Self.isHost(host) else { return nil }
+    let literal = json["exact"]?.string.map(Match.exact) ?? json["prefix"]?.string.map(Match.prefix)
+    let match = json["pattern"]?.string.map(Match.pattern) ?? literal ?? .rest
+    self.init(host: host, match, to: Backend(json["backend"]))
+    if let list = json["targets"]?.array {
+      targets = list.map { Target(Backend($0[0]), weight: $0[1]?.int64 ?? 0) }
+    }
+    if let text = json["listener"]?.string {
+      guard let parsed = IngressListener(text) else { return nil }
+      listener = parsed
+    }
+    conditions = json.list("conditions").map(RouteCondition.init)
+    filters = json.list("filters").map(RouteFilter.init)
+    scope = HostScope(json["scope"])
+  }
+
+  /// Earlier releases read only `host`, `exact`, `prefix` and `backend`.
+  func json(isRestricted: Bool) -> JSONValue {
     var json = JSONObject()
     json["host"] = .string(host)
     switch match {
     case .exact(let path): json["exact"] = .string(path)
     case .prefix(let path): json["prefix"] = .string(path)
+    case .pattern(let text):
+      (json["pattern"], json["prefix"]) = (.string(text), .string(text))
+      if isRestricted, case .prefix(let path) = match.literalStart {
+        json["prefix"] = .string(path)
+      }
     case .rest: break
     }
-    json["backend"] = backend.map {
-      let names = [$0.service.namespace, $0.service.name, $0.port, $0.scheme.rawValue]
-      return .array(names.map(JSONValue.string))
+    if !isRestricted, listener == nil {
+      json["backend"] = targets.first?.backend.map { .array($0.names.dropLast()) }
     }
+    if targets != [Target(Backend(json["backend"]))] {
+      json["targets"] = .array(
+        targets.map { [.array($0.backend?.names ?? []), .number(JSONNumber($0.weight))] })
+    }
+    json["listener"] = listener.map { .string("\($0)") }
+    if !conditions.isEmpty { json["conditions"] = .array(conditions.map(\.json)) }
+    if !filters.isEmpty { json["filters"] = .array(filters.map(\.json)) }
+    if !scope.entries.isEmpty { json["scope"] = scope.json }
     return .object(json)
   }
 
-  static func isHost(_ text: String) -> Bool {
-    isName(text.hasPrefix("*.") ? String(text.dropFirst(2)) : text)
-  }
+  public static func isHost(_ text: String) -> Bool { isName(text.removingPrefix("*.") ?? text) }
 
   private static let nameBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789-.".utf8)
 

@@ -32,7 +32,7 @@ def haproxies():
     return [pid for pid, command in isolation.processes().items() if "/run/keelson-ingress-" in command]
 
 
-class Ingresses(lab.Case):
+class IngressCase(lab.Case):
     """The node n2 serves, unless a test says otherwise."""
 
     GROUPS = lab.Case.GROUPS | dict.fromkeys(["ingresses", "ingressclasses"], "networking.k8s.io")
@@ -127,6 +127,8 @@ class Ingresses(lab.Case):
         path = Path(f"/run/keelson-ingress-{os.stat(self.edge.path).st_ino}/haproxy.pid")
         return int(lab.until(lambda: lab.run("cat", str(path), check=False).stdout, path))
 
+
+class Ingresses(IngressCase):
     def test_hosts_and_paths_match_as_kubernetes_defines(self):
         self.ingress(
             "shop", rule("shop.test", "a", "/cart"), rule("shop.test", "b", "/cart/items/", port="web"),
@@ -203,7 +205,7 @@ class Ingresses(lab.Case):
         pid = self.pid()
         self.patch("h2c", {"ports": [{"name": "web", "port": 8082}]}, "endpointslices")
         self.await_answer("HTTP/2.0", "h2c.test")
-        self.assertIn("cannot specify a CA", self.why("protocols"))
+        self.assertIn("uses TLS on that port", self.why("protocols"))
         self.assertEqual(self.pid(), pid)
 
     def test_what_is_wrong_is_told_and_breaks_nothing_else(self):
@@ -218,10 +220,10 @@ class Ingresses(lab.Case):
         self.ingress("good", rule("good.test", "a"), tls=[{"secretName": "good"}])
         self.ingress("rules", rule("good.test", "b"), rule("late.test", "late"), rule("port.test", "a", port=81),
                      rule("odd.test", "b", "/x unavailable\ngood.test/y/ unavailable\n#\"'${HOME}%[src]\\\0"),
-                     annotations={"nginx.ingress.kubernetes.io/proxy-body-size": "8m"})
+                     annotations={"nginx.ingress.kubernetes.io/proxy-buffer-size": "8k"})
         for text in "junk is unusable: tls.crt", "empty must contain", "tls.key does not match", "too weak", "absent does not":
             self.await_event("keys", text)
-        for text in "Conflict", "service/late does not", "no TCP port 81; it has 80", "proxy-body-size":
+        for text in "Conflict", "service/late does not", "no TCP port 81; it has 80", "proxy-buffer-size":
             self.await_event("rules", text)
         self.assertEqual([self.ask(f"{host}.test", "/y", tls=True) for host in ("good", "bad", "late", "port")],
                          ["a", "a", 503, 503])
@@ -237,7 +239,7 @@ class Ingresses(lab.Case):
         nginx = "nginx.ingress.kubernetes.io/"
         self.ingress("open", rule("shop.test", "a"))
         self.ingress("admin", rule("shop.test", "b", "/admin"))
-        for name, value in {nginx + "auth-type": "basic", nginx + "whitelist-source-range": "192.0.2.0/24",
+        for name, value in {nginx + "auth-tls-secret": "ca", nginx + "limit-rps": "5",
                             "traefik.ingress.kubernetes.io/router.middlewares": "login@file"}.items():
             self.await_answer("b", "shop.test", path="/admin")
             self.await_reload()

@@ -42,14 +42,16 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def server(name, place, address):
+def server(name, place, address, handler=Echo, tls=None):
     """Yields the port of an `Echo`."""
     class Server(socketserver.ThreadingTCPServer):
         address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
         request_queue_size, daemon_threads = 128, True
 
     with place.entered():
-        made = Server((address, 0), Echo)
+        made = Server((address, 0), handler)
+    if tls:
+        made.socket = tls.wrap_socket(made.socket, server_side=True)
     made.name = name
     threading.Thread(target=made.serve_forever, args=[0.05], daemon=True).start()
     with made:
@@ -90,10 +92,10 @@ class Browser(http.client.HTTPConnection):
             self.sock = context.wrap_socket(self.sock, server_hostname=self.name)
             self.certificate = self.sock.getpeercert(binary_form=True)
 
-    def ask(self, path="/", body=None, headers=()):
+    def ask(self, path="/", body=None, headers=(), method=None):
         """Returns the name of the server that answers, or else the status, or else the error."""
         try:
-            self.request("POST" if body else "GET", path, body, {"Host": self.name, **dict(headers)})
+            self.request(method or ("POST" if body else "GET"), path, body, {"Host": self.name, **dict(headers)})
             self.answer = self.getresponse()
             text = self.answer.read().decode().strip()
         except (OSError, http.client.HTTPException) as error:

@@ -65,7 +65,9 @@ struct Rule: Sendable {
   var hasOptionalOldSelf: Bool { source["optionalOldSelf"] == true }
 
   /// Errors name a rule by its message, or else by its text.
-  var title: String { String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed) }
+  var title: String {
+    String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed)
+  }
 
   var errorType: FieldError.ErrorType { Self.reasons[source.text("reason")] ?? .invalid }
 

@@ -1,0 +1,212 @@
+import Base
+public import HTTP
+import JSON
+public import NetworkModel
+public import Objects
+
+/// The ingress-nginx annotations that Keelson implements.
+public struct NginxAnnotations {
+  /// The filters, in the order in which they run.
+  public private(set) var filters: [RouteFilter] = []
+  public private(set) var upstream = IngressPolicy.Upstream()
+  public private(set) var passwords: (secret: ObjectKey, isMap: Bool)?
+  /// The scheme, host and port of the authentication service.
+  public private(set) var authServer: URL?
+  public private(set) var backendTLS: (secret: ObjectKey, verifies: Bool)?
+  public private(set) var backendScheme: IngressRoute.Scheme?
+  public private(set) var serverName: String?
+  public private(set) var rewriteTarget: String?
+  public private(set) var usesPatterns = false
+  public private(set) var redirectsWWW = false
+  public private(set) var logsAccess: Bool?
+  /// The errors in security settings. An Ingress that has any is not served.
+  private(set) var securityErrors: [String] = []
+  private var reader: AnnotationReader
+
+  /// The errors in other annotations, which are then ignored.
+  public var errors: [String] { reader.errors }
+  var handled: Set<String> { reader.handled }
+
+  init(of ingress: JSONObject) {
+    let meta = ObjectMeta(of: ingress)
+    reader = AnnotationReader(annotations: meta.annotations)
+    let clients = clientFilters()
+    let logins = [basicAuth(in: meta.namespace), externalAuth(NetworkingV1.Ingress(ingress).spec)]
+    readBackendTLS(in: meta.namespace)
+    securityErrors = exchange(&reader.errors, with: [])
+    // A browser sends no credentials with a preflight request, so CORS precedes authentication.
+    filters = clients + ([cors(), bodyLimit()] + logins).compactMap(\.self)
+    readRedirects()
+    readForwarding()
+    readAffinity()
+    logsAccess = reader.flag("enable-access-log")
+  }
+
+  // MARK: - Security
+
+  private mutating func clientFilters() -> [RouteFilter] {
+    ["denylist", "allowlist", "whitelist"].compactMap { name in
+      let ranges = reader.list("\(name)-source-range", of: "IP addresses or CIDRs") {
+        IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
+      }
+      return ranges.map { .clients($0, areAllowed: name != "denylist") }
+    }
+  }
+
+  private mutating func basicAuth(in namespace: String) -> RouteFilter? {
+    let type = reader.choice("auth-type", ["basic"])
+    let secret = reader.secret("auth-secret", in: namespace)
+    let format = reader.choice("auth-secret-type", ["auth-file", "auth-map"])
+    let realm = reader.text("auth-realm")
+    if (type == nil) != (secret == nil) {
+      reader.errors.append(
+        "\(AnnotationReader.prefix)auth-type and auth-secret must be set together")
+    }
+    passwords = secret.map { ($0, format == "auth-map") }
+    return type.map { _ in .basicAuth(realm: realm ?? "Authentication required") }
+  }
+
+  private mutating func externalAuth(_ spec: NetworkingV1.IngressSpec) -> RouteFilter? {
+    guard let url = reader.template("auth-url") else { return nil }
+    // With a wildcard, the client could choose the server that authenticates it.
+    let hasFixedHosts =
+      spec.defaultBackend == nil && !spec.rules.map(\.host).contains(where: HostScope.isPattern)
+    authServer = reader.value(
+      "auth-url",
+      "an http:// or https:// URL; its host can be $host only if every rule has an exact host"
+    ) {
+      guard $0.hasPrefix("http://") || $0.hasPrefix("https://"), !$0.contains("#"),
+        let parsed = try? URL($0),
+        parsed.host == "$host" ? hasFixedHosts : IngressRoute.isHost(parsed.host)
+      else { return nil }
+      return parsed
+    }
+    let parameter =
+      reader.text("auth-signin-redirect-param", "a parameter name") {
+        PercentEncoding.encoded($0) == $0
+      } ?? "rd"
+    var signIn = reader.template("auth-signin")
+    if let page = signIn, !page.contains(bytes: "?\(parameter)="),
+      !page.contains(bytes: "&\(parameter)=")
+    {
+      signIn =
+        "\(page)\(page.contains("?") ? "&" : "?")\(parameter)=$scheme://$http_host$escaped_request_uri"
+    }
+    let headers = reader.list("auth-response-headers", of: "header names") {
+      RouteFilter.isEditable(header: $0) ? $0.lowercased() : nil
+    }
+    let method = reader.choice("auth-method", ["GET", "HEAD", "POST"]) ?? "GET"
+    return .externalAuth(url: url, method: method, signIn: signIn, copying: headers ?? [])
+  }
+
+  private mutating func readBackendTLS(in namespace: String) {
+    let schemes: [String: IngressRoute.Scheme] = [
+      "HTTP": .http, "AUTO_HTTP": .http, "HTTPS": .https, "GRPC": .h2c, "GRPCS": .h2,
+    ]
+    backendScheme = reader.choice("backend-protocol", schemes.keys.sorted()).flatMap { schemes[$0] }
+    let verifies = reader.flag("proxy-ssl-verify") == true
+    backendTLS = reader.secret("proxy-ssl-secret", in: namespace).map { ($0, verifies) }
+    serverName = reader.text("proxy-ssl-name", "a host name", where: IngressRoute.isHost)
+    // The server name is always sent.
+    _ = reader.flag("proxy-ssl-server-name")
+    if verifies, backendTLS == nil || ![.https, .h2].contains(backendScheme) {
+      reader.errors.append(
+        "\(AnnotationReader.prefix)proxy-ssl-verify requires proxy-ssl-secret, and backend-protocol HTTPS or GRPCS"
+      )
+    }
+  }
+
+  // MARK: - Other filters
+
+  private mutating func cors() -> RouteFilter? {
+    guard reader.flag("enable-cors") == true else { return nil }
+    let errorCount = reader.errors.count
+    func tokens(_ name: String) -> String? {
+      reader.list(name, of: "names") { RouteFilter.isToken($0) ? $0 : nil }?.joined(separator: ", ")
+    }
+    let origins = reader.list("cors-allow-origin", of: "origins such as https://example.com") {
+      $0 == "*" || (try? URL($0))?.target == "/" ? ($0.removingSuffix("/") ?? $0).lowercased() : nil
+    }
+    let usual =
+      "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,"
+      + "Content-Type,Range,Authorization"
+    let headers: [(String, String?)] = [
+      ("allow-methods", tokens("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"),
+      ("allow-headers", tokens("cors-allow-headers") ?? usual),
+      ("expose-headers", tokens("cors-expose-headers")),
+      ("allow-credentials", reader.flag("cors-allow-credentials") == false ? nil : "true"),
+      ("max-age", String(reader.number("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),
+    ]
+    // The defaults allow more than the invalid value was meant to.
+    guard reader.errors.count == errorCount else { return nil }
+    return .cors(
+      origins: origins ?? ["*"],
+      headers: headers.compactMap { name, value in value.map { ("access-control-\(name)", $0) } })
+  }
+
+  private mutating func bodyLimit() -> RouteFilter? {
+    let bytes = reader.value("proxy-body-size", "a size such as 8m") { text -> Int64? in
+      guard let shift = ["k": 10, "m": 20, "g": 30][text.suffix(1).lowercased()] else {
+        return Int64(text).flatMap { $0 >= 0 ? $0 : nil }
+      }
+      return UInt32(text.dropLast()).map { Int64($0) << shift }
+    }
+    guard let bytes, bytes > 0 else { return nil }
+    upstream.limitsBody = true
+    return .bodyLimit(bytes: bytes)
+  }
+
+  private mutating func readRedirects() {
+    for (name, status) in [("temporal-redirect", Int64(302)), ("permanent-redirect", 301)] {
+      guard let location = reader.template(name) else { continue }
+      filters.append(
+        .redirect(to: location, status: reader.number("\(name)-code", in: 300...308) ?? status))
+    }
+    let root = reader.text("app-root", "a path") {
+      $0.hasPrefix(bytes: "/") && !$0.contains(byte: "$")
+    }
+    if let root, root != "/" {
+      filters.append(.redirect(to: "$scheme://$http_host" + root, status: 302, path: "/"))
+    }
+    redirectsWWW = reader.flag("from-to-www-redirect") == true
+  }
+
+  private mutating func readForwarding() {
+    rewriteTarget = reader.template("rewrite-target")
+    usesPatterns = reader.flag("use-regex") == true
+    let host = reader.text("upstream-vhost", "a host name") {
+      !$0.contains(byte: "$") && (try? URL("http://" + $0))?.path == ""
+    }
+    if let host { filters.append(.header(.set, "host", host)) }
+    if let prefix = reader.text("x-forwarded-prefix", "a path", where: { !$0.contains(byte: "$") })
+    {
+      filters.append(.header(.set, "x-forwarded-prefix", prefix))
+    }
+    upstream.connectSeconds = reader.seconds("proxy-connect-timeout").map { UInt16(min($0, 75)) }
+    // haproxy has one timeout for both directions.
+    let timeouts = ["read", "send"].compactMap { reader.seconds("proxy-\($0)-timeout") }
+    if let seconds = timeouts.max() { filters.append(.timeout(milliseconds: seconds * 1000)) }
+  }
+
+  private mutating func readAffinity() {
+    guard reader.choice("affinity", ["cookie"]) != nil else { return }
+    func attribute(_ name: String) -> String? {
+      reader.text("session-cookie-\(name)", "text without a semicolon") { !$0.contains(byte: ";") }
+    }
+    _ = reader.choice("affinity-mode", ["persistent"])
+    let ages = ["max-age", "expires"].compactMap { reader.seconds("session-cookie-\($0)") }
+    let attributes = [
+      ages.first.map { "; Max-Age=\($0)" }, attribute("domain").map { "; Domain=\($0)" },
+      reader.choice("session-cookie-samesite", ["None", "Lax", "Strict"]).map {
+        "; SameSite=\($0)"
+      },
+      reader.flag("session-cookie-secure") == true ? "; Secure" : nil,
+    ]
+    let name = reader.text("session-cookie-name", "a cookie name", where: RouteFilter.isToken)
+    upstream.isSticky = true
+    filters.append(
+      .affinity(
+        cookie: name ?? "INGRESSCOOKIE", path: attribute("path"),
+        attributes: attributes.compactMap(\.self).joined()))
+  }
+}

@@ -1,0 +1,127 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// One entry of a Gateway's `listeners`.
+struct GatewayListener {
+  let name: String
+  let port: Int64
+  let host: String
+  private(set) var endpoint: IngressListener?
+  private(set) var kinds: [Kind] = []
+  private(set) var certificate: IngressRecord.Certificate?
+  /// The hosts for which no other listener of the Gateway on this port is more specific.
+  private(set) var scope = HostScope()
+  /// The problems for the conditions Accepted, Conflicted and ResolvedRefs.
+  var rejection: GatewayProblem?
+  private(set) var conflict: GatewayProblem?
+  private(set) var unresolved: GatewayProblem?
+  private let namespace: String
+  private let allowedNamespaces: JSONValue?
+
+  init(_ json: JSONValue, namespace: String, reservations: HostReservations, in view: ClusterView) {
+    (name, port, host) = (
+      json["name"]?.string ?? "", json["port"]?.int64 ?? 0, json["hostname"]?.string ?? ""
+    )
+    (self.namespace, allowedNamespaces) = (namespace, json["allowedRoutes"]?["namespaces"])
+    endpoint = IngressListener("\(json["protocol"]?.string?.lowercased() ?? "")-\(port)")
+    guard let endpoint else {
+      rejection = GatewayProblem("UnsupportedProtocol", "only HTTP and HTTPS are supported")
+      return
+    }
+    let wanted = (json["allowedRoutes"]?["kinds"]?.array ?? []).map { entry in
+      GatewayAPI.routes.first {
+        $0.name == entry["kind"]?.string && $0.group == entry["group"]?.string ?? $0.group
+      }
+    }
+    kinds = GatewayAPI.routes.filter { wanted.isEmpty || wanted.contains($0) }
+    if wanted.contains(nil) {
+      unresolved = GatewayProblem("InvalidRouteKinds", "only HTTPRoute and GRPCRoute are supported")
+    }
+    guard endpoint.usesTLS else { return }
+    do { try check(tls: json["tls"], reservations) } catch { rejection = error }
+    do { certificate = try certificate(json["tls"]?["certificateRefs"]?[0], in: view) } catch {
+      unresolved = error
+    }
+  }
+
+  private func check(tls: JSONValue?, _ reservations: HostReservations) throws(GatewayProblem) {
+    try GatewayProblem.check(tls, "tls", hasOnly: ["mode", "certificateRefs"])
+    guard tls?["mode"] != "Passthrough" else { throw .unsupported("TLS passthrough") }
+    guard tls?["certificateRefs"]?.array?.count ?? 0 < 2 else {
+      throw .unsupported("more than one certificate in a listener")
+    }
+    if let objection = reservations.objection(to: host, in: [namespace]) {
+      throw GatewayProblem("HostReserved", objection)
+    }
+  }
+
+  private func certificate(_ reference: JSONValue?, in view: ClusterView) throws(GatewayProblem)
+    -> IngressRecord.Certificate
+  {
+    guard let reference, let key = GatewayAPI.key(reference, of: .secret, from: namespace) else {
+      throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret")
+    }
+    guard GatewayAPI.isPermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {
+      throw .notPermitted(key)
+    }
+    do { return try IngressSecret(key, in: view).certificate(for: [host]) } catch {
+      throw GatewayProblem("InvalidCertificateRef", error.message)
+    }
+  }
+
+  mutating func compare(with other: GatewayListener) {
+    guard other.port == port, other.endpoint != nil else { return }
+    if other.endpoint != endpoint || other.host == host {
+      let reason = other.endpoint == endpoint ? "HostnameConflict" : "ProtocolConflict"
+      conflict = GatewayProblem(reason, "the listener \(other.name) uses the same port")
+    } else if HostScope.patterns(matching: other.host).contains(host) {
+      scope.entries[other.host] = false
+    }
+  }
+
+  /// The reason why the listener gets no traffic.
+  var problem: GatewayProblem? {
+    rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
+  }
+
+  /// Applies what a node reports about the Gateway's record.
+  mutating func take(_ fault: IngressFault) {
+    let text = fault.message
+    if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {
+      rejection = GatewayProblem("PortUnavailable", text)
+    } else if let name = certificate?.secret, text.hasPrefix("secret/\(name) ") {
+      (certificate, unresolved) = (nil, GatewayProblem("InvalidCertificateRef", text))
+    } else if certificate != nil, fault.reason == .conflict,
+      text.hasSuffix(" for \(host.isEmpty ? "*" : host)")
+    {
+      conflict = GatewayProblem("HostnameConflict", text)
+    }
+  }
+
+  func allows(_ route: StoredObject, in view: ClusterView) -> Bool {
+    guard let key = route.objectKey, kinds.contains(key.kind) else { return false }
+    switch allowedNamespaces?["from"]?.string ?? "Same" {
+    case "All": return true
+    case "Same": return key.namespace == namespace
+    case "Selector":
+      guard let json = allowedNamespaces?["selector"],
+        let selector = try? LabelSelector(json: json),
+        let labels = view[ObjectKey(.namespace, name: key.namespace)]?.meta.labels
+      else { return false }
+      return selector.matches(labels)
+    default: return false
+    }
+  }
+
+  /// Returns the intersection of the listener's hostname with each hostname of a route.
+  func hosts(of route: StoredObject) -> [String] {
+    let names = (route.json["spec"]?["hostnames"]?.array ?? []).compactMap(\.string)
+    return (names.isEmpty ? [""] : names).filter(IngressRoute.isHost).compactMap { name in
+      if HostScope.patterns(matching: name).contains(host) { return name }
+      return HostScope.patterns(matching: host).contains(name) ? host : nil
+    }
+  }
+}

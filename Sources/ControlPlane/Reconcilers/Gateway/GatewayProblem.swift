@@ -1,0 +1,58 @@
+import Base
+import JSON
+import Objects
+
+/// The reason why a condition of a Gateway API object is false.
+struct GatewayProblem: Error {
+  /// One of the reasons that Gateway API defines for the condition.
+  let reason: String
+  let message: String
+
+  init(_ reason: String, _ message: String) {
+    (self.reason, self.message) = (reason, message.truncated())
+  }
+
+  static func unsupported(_ what: String) -> Self {
+    Self("UnsupportedValue", "\(what) is not supported")
+  }
+
+  static func notPermitted(_ key: ObjectKey) -> Self {
+    Self(
+      "RefNotPermitted",
+      "no ReferenceGrant in the namespace \(key.namespace) allows the use of \(key.name)")
+  }
+
+  /// Throws for the first field that is not a known one, because it might restrict access.
+  static func check(_ value: JSONValue?, _ place: String, hasOnly known: [String]) throws(Self) {
+    let other = value?.object?.members.first {
+      !known.contains($0.name) && $0.value != [:] && $0.value != []
+    }
+    if let other { throw .unsupported("\(place).\(other.name)") }
+  }
+}
+
+extension Condition {
+  /// Creates a condition that is true unless there is a problem.
+  init(_ type: String, unless problem: GatewayProblem?) {
+    self.init(
+      type, problem == nil ? "True" : "False", problem?.reason ?? type, problem?.message ?? "")
+  }
+}
+
+extension [Condition] {
+  /// Returns the conditions as JSON, with the transition times of the unchanged `previous` ones.
+  func json(replacing previous: JSONValue?, of object: StoredObject, at now: WallTime) -> JSONValue
+  {
+    let old = (previous?["conditions"]?.array ?? []).compactMap(\.object).map { Condition($0) }
+    return .array(
+      map { condition in
+        var new = condition
+        new.observedGeneration = object.meta.generation
+        new.lastTransitionTime =
+          old[new.type].flatMap { $0.status == new.status ? $0.lastTransitionTime : nil } ?? now
+        // The schema requires the field even if it is empty.
+        new.json["message"] = .string(new.message)
+        return .object(new.json)
+      })
+  }
+}

@@ -1,0 +1,77 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// Implements Gateway API with the node records that Ingresses use. A Gateway's record has its
+/// ports and certificates, and each route has a record of its own.
+public struct GatewayReconciler: Reconciler {
+  public let name = "gateway"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.customResourceDefinition), .customObjects, .objects(.service), .objects(.secret),
+    .objects(.namespace), .objects(.node), .nodes,
+  ]
+
+  private static let kinds = [GatewayAPI.gateway] + GatewayAPI.routes
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    var all: [WorkKey] { Self.kinds.flatMap { view.objects($0) }.map { .key($0.key) } }
+    var dependents: [WorkKey] { NodeRecords.owners(of: Self.kinds, affectedBy: old, new, in: view) }
+    guard let key = (new ?? old)?.objectKey else { return dependents }
+    if key.kind == .namespace, old?.meta.labels != new?.meta.labels { return all }
+    // A certificate makes a listener available to routes, which do not refer to its Secret.
+    if key.kind == .secret, !dependents.isEmpty { return all }
+    guard key.kind.group == GatewayAPI.group else { return dependents }
+    if old?.json["spec"] == new?.json["spec"], old?.meta.annotations == new?.meta.annotations {
+      return [.object(key)]
+    }
+    guard Self.kinds.contains(key.kind) else { return [.object(key)] + all }
+    let parents = [old, new].compactMap(\.self).flatMap(GatewayAPI.references).filter {
+      $0.kind == GatewayAPI.gateway
+    }
+    return ([key] + parents).map(WorkKey.object) + dependents
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.object(let key)) = key else { return .nothing }
+    // After a restart, the records are listed before the custom objects.
+    guard view.reached > 0 else { return .waiting(for: 1) }
+    if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isOwn(object) {
+      let accepted = Condition(
+        "Accepted", unless: Gateway.problem(withParametersOf: object.json["spec"]))
+      let conditions = [accepted].json(
+        replacing: object.json["status"], of: object, at: context.now)
+      return Plan(Self.update(object, status: ["conditions": conditions]))
+    }
+    if key.kind == GatewayAPI.gateway,
+      let gateway = Gateway(key, reservations: HostReservations(in: view), in: view)
+    {
+      let plan = GatewayPlan(gateway, key: key, in: view)
+      return Plan(plan.steps + Self.update(gateway.object, status: plan.status(at: context.now)))
+    }
+    if GatewayAPI.routes.contains(key.kind), let route = view[key] {
+      let plan = RoutePlan(route, key: key, in: view, at: context.now)
+      let isCurrent = plan.parents == route.json["status"]?["parents"]?.array ?? []
+      let status = isCurrent ? [] : Self.update(route, status: ["parents": .array(plan.parents)])
+      return Plan(NodeRecords.steps(plan.records, of: key, in: view) + status)
+    }
+    let removals = NodeRecords.steps([:], of: key, in: view)
+    guard !removals.isEmpty, let former = view[key] else { return Plan(removals) }
+    // Only its records show that the Gateway was Keelson's, so its status is reset first.
+    let waiting = ["Accepted", "Programmed"].map {
+      Condition($0, "Unknown", "Pending", "Waiting for controller")
+    }
+    let conditions = waiting.json(replacing: former.json["status"], of: former, at: context.now)
+    return Plan(Self.update(former, status: ["conditions": conditions]) + removals)
+  }
+
+  private static func update(_ object: StoredObject, status: JSONValue) -> [Step] {
+    guard object.json["status"] != status else { return [] }
+    var json = object.json
+    json["status"] = status
+    return [Step([.updateStatus(from: object, to: json)])]
+  }
+}

@@ -1,0 +1,169 @@
+import Base
+import JSON
+import NetworkModel
+import Regex
+
+/// The matches and filters of one rule of an HTTPRoute or a GRPCRoute.
+struct RouteRule {
+  private var matches: [(path: IngressRoute.Match, conditions: [RouteCondition])] = []
+  private var filters: [RouteFilter] = []
+  private var redirect: JSONValue?
+  /// The reason why the rule's requests fail. They must not reach a less specific rule instead,
+  /// because an unsupported filter may restrict access.
+  private(set) var problem: GatewayProblem?
+  var targets: [IngressRoute.Target] = []
+
+  init(_ json: JSONValue, isGRPC: Bool) {
+    let listed = json["matches"]?.array ?? []
+    for match in listed.isEmpty ? [[:]] : listed {
+      do {
+        matches.append(
+          (
+            try isGRPC ? Self.path(ofMethod: match["method"]) : Self.path(match["path"]),
+            try Self.conditions(match)
+          ))
+      } catch { problem = error }
+    }
+    do {
+      try GatewayProblem.check(
+        json, "rules", hasOnly: ["name", "matches", "filters", "backendRefs", "timeouts"])
+      for backend in json["backendRefs"]?.array ?? [] {
+        try GatewayProblem.check(
+          backend, "backendRefs", hasOnly: ["group", "kind", "name", "namespace", "port", "weight"])
+      }
+      for filter in json["filters"]?.array ?? [] { try add(filter) }
+    } catch { problem = error }
+    let timeouts = ["request", "backendRequest"].compactMap {
+      json["timeouts"]?[$0]?.string.flatMap(Duration.init(goText:))
+    }
+    if let shortest = timeouts.map({ $0.milliseconds > 0 ? Int64($0.milliseconds) : .max }).min() {
+      filters.append(.timeout(milliseconds: shortest))
+    }
+  }
+
+  func routes(host: String, on listener: GatewayListener) -> [IngressRoute] {
+    guard let endpoint = listener.endpoint else { return [] }
+    return matches.map { path, conditions in
+      var route = IngressRoute(host: host, path, to: nil)
+      (route.listener, route.scope, route.conditions) = (endpoint, listener.scope, conditions)
+      if problem == nil {
+        (route.targets, route.filters) = (targets, filters + redirection(from: endpoint))
+      }
+      return route
+    }
+  }
+
+  // MARK: - Matches
+
+  private static func path(_ json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
+    let value = json?["value"]?.string ?? "/"
+    if json?["type"] == "RegularExpression" { return .pattern(try checked(pattern: value)) }
+    guard value.hasPrefix(bytes: "/") else {
+      throw .unsupported("a path that does not start with /")
+    }
+    return json?["type"] == "Exact" ? .exact(value) : .prefix(value)
+  }
+
+  private static func path(ofMethod json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
+    let (service, method) = (json?["service"]?.string, json?["method"]?.string)
+    if json?["type"] == "RegularExpression" || service == nil && method != nil {
+      return .pattern(
+        "/(?:\(try checked(pattern: service ?? ".*")))/(?:\(try checked(pattern: method ?? ".*")))")
+    }
+    return method.map { .exact("/\(service ?? "")/\($0)") } ?? .prefix("/\(service ?? "")")
+  }
+
+  private static func conditions(_ match: JSONValue) throws(GatewayProblem) -> [RouteCondition] {
+    var conditions = match["method"]?.string.map { [RouteCondition(.method, value: $0)] } ?? []
+    for (source, field) in [(RouteCondition.Source.header, "headers"), (.query, "queryParams")] {
+      var seen: Set<String> = []
+      for entry in match[field]?.array ?? [] {
+        let (given, value) = (entry["name"]?.string ?? "", entry["value"]?.string ?? "")
+        let name = source == .header ? given.lowercased() : given
+        guard seen.insert(name).inserted else { continue }
+        let isPattern = entry["type"] == "RegularExpression"
+        conditions.append(
+          RouteCondition(
+            source, name: name, value: isPattern ? try checked(pattern: value) : value,
+            isPattern: isPattern))
+      }
+    }
+    return conditions
+  }
+
+  private static func checked(pattern: String) throws(GatewayProblem) -> String {
+    do { _ = try Pattern(pattern) } catch { throw GatewayProblem("UnsupportedValue", "\(error)") }
+    return pattern
+  }
+
+  // MARK: - Filters
+
+  private mutating func add(_ filter: JSONValue) throws(GatewayProblem) {
+    let type = filter["type"]?.string ?? ""
+    func settings(_ field: String) throws(GatewayProblem) -> JSONValue {
+      guard let settings = filter[field] else {
+        throw .unsupported("a \(type) filter without \(field)")
+      }
+      guard IngressRoute.isHost(settings["hostname"]?.string ?? "") else {
+        throw .unsupported("this hostname")
+      }
+      return settings
+    }
+    switch type {
+    case "RequestHeaderModifier":
+      try add(headers: settings("requestHeaderModifier"), ofResponse: false)
+    case "ResponseHeaderModifier":
+      try add(headers: settings("responseHeaderModifier"), ofResponse: true)
+    case "RequestRedirect":
+      redirect = try settings("requestRedirect")
+      try add(path: redirect?["path"])
+    case "URLRewrite":
+      let rewrite = try settings("urlRewrite")
+      if let host = rewrite["hostname"]?.string { filters.append(.header(.set, "host", host)) }
+      try add(path: rewrite["path"])
+    default: throw .unsupported("the filter \(type)")
+    }
+  }
+
+  private mutating func add(headers: JSONValue, ofResponse: Bool) throws(GatewayProblem) {
+    for edit in [RouteFilter.HeaderEdit.remove, .set, .add] {
+      for entry in headers[edit.rawValue]?.array ?? [] {
+        let (name, value) = (
+          entry.string ?? entry["name"]?.string ?? "", entry["value"]?.string ?? ""
+        )
+        guard RouteFilter.isEditable(header: name), RouteFilter.isHeaderValue(value) else {
+          throw .unsupported("this change of the header \(GoText.quoted(name))")
+        }
+        filters.append(.header(edit, name, value, ofResponse: ofResponse))
+      }
+    }
+  }
+
+  private mutating func add(path: JSONValue?) throws(GatewayProblem) {
+    guard let path else { return }
+    if let full = path["replaceFullPath"]?.string { return filters.append(.rewrite(.full, full)) }
+    let hasOnlyPrefixes = matches.allSatisfy { if case .prefix = $0.path { true } else { false } }
+    guard let prefix = path["replacePrefixMatch"]?.string, hasOnlyPrefixes else {
+      throw GatewayProblem(
+        "UnsupportedValue",
+        "a path filter needs replaceFullPath, or replacePrefixMatch and PathPrefix matches")
+    }
+    filters.append(.rewrite(.prefix, prefix))
+  }
+
+  private func redirection(from listener: IngressListener) -> [RouteFilter] {
+    guard let redirect else { return [] }
+    let scheme = redirect["scheme"]?.string
+    let usesTLS = scheme ?? listener.scheme == "https"
+    let implied = scheme == nil ? listener.port : usesTLS ? 443 : 80
+    let target = IngressListener(
+      port: redirect["port"]?.int64.flatMap { UInt16(exactly: $0) } ?? implied, usesTLS: usesTLS)
+    let authority =
+      (redirect["hostname"]?.string ?? "$host") + (target.isStandard ? "" : ":\(target.port)")
+    return [
+      .redirect(
+        to: "\(target.scheme)://\(authority)$uri$is_args$args",
+        status: redirect["statusCode"]?.int64 ?? 302)
+    ]
+  }
+}

@@ -1,0 +1,67 @@
+import Base
+import JSON
+import NetworkModel
+import ObjectRules
+import Objects
+import ReconcilerKit
+
+/// Resolves references to the ports of Services. Many rules can name the same large Service, so
+/// each is read once.
+struct BackendResolver {
+  private let view: ClusterView
+  private var services: [ObjectKey: BackendService] = [:]
+
+  init(_ view: ClusterView) { self.view = view }
+
+  /// Returns the backend. Without a scheme, the port's `appProtocol` selects one.
+  mutating func resolve(
+    _ key: ObjectKey, port wanted: IntOrString, scheme: IngressRoute.Scheme? = nil
+  ) throws(IngressFault) -> IngressRoute.Backend {
+    func fault(_ text: String) -> IngressFault {
+      IngressFault(.badBackend, "service/\(key.name) \(text)")
+    }
+    guard let object = view[key] else {
+      throw fault("does not exist in the namespace \(key.namespace)")
+    }
+    let service = services[key] ?? BackendService(object.json)
+    services[key] = service
+    if let refusal = service.refusal { throw fault("is not served: \(refusal)") }
+    guard !service.isExternalName else {
+      throw fault("has the unsupported type ExternalName; use a Service with an EndpointSlice")
+    }
+    guard let port = service.ports[wanted] else {
+      throw fault("has no TCP port \(wanted); it has \(service.portList)")
+    }
+    let declared = port.appProtocol?.lowercased() ?? ""
+    if ["https", "kubernetes.io/wss"].contains(declared), scheme != .https, scheme != .h2 {
+      throw fault(
+        "uses TLS on that port; use another port, or an Ingress with the annotation "
+          + "nginx.ingress.kubernetes.io/backend-protocol: HTTPS")
+    }
+    return IngressRoute.Backend(
+      service: ServiceName(namespace: key.namespace, name: key.name), port: port.name,
+      scheme: scheme ?? (["kubernetes.io/h2c", "grpc"].contains(declared) ? .h2c : .http))
+  }
+}
+
+/// The parts of a Service that the backends of an Ingress need.
+private struct BackendService {
+  let refusal: String?
+  let isExternalName: Bool
+  /// The TCP ports, by number and by name.
+  private(set) var ports: [IntOrString: CoreV1.ServicePort] = [:]
+  /// The first numbers of these ports, for a message.
+  let portList: String
+
+  init(_ service: JSONObject) {
+    refusal = IngressAnnotations(of: service, isService: true).refusal
+    let spec = CoreV1.Service(service).spec
+    isExternalName = spec.type == "ExternalName"
+    let all = spec.ports.filter { $0.protocol == "TCP" || $0.protocol.isEmpty }
+    for port in all.reversed() {
+      ports[.int(Int32(port.port))] = port
+      if !port.name.isEmpty { ports[.string(port.name)] = port }
+    }
+    portList = all.isEmpty ? "none" : listed(all.map { String($0.port) }).truncated()
+  }
+}

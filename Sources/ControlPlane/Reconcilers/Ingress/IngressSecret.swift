@@ -1,0 +1,66 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// A Secret with certificates or passwords for an Ingress or a Gateway.
+struct IngressSecret {
+  private let name: String
+  private let data: StringMap
+
+  private static let encodedBytesMax = 64 << 10
+  /// haproxy computes every hash once when it reloads, so this bounds the delay to about 2 s.
+  private static let passwordCostMax = 2048
+
+  init(_ key: ObjectKey, in view: ClusterView) throws(IngressFault) {
+    guard let secret = view[key] else {
+      throw IngressFault(
+        .badCertificate, "secret/\(key.name) does not exist in the namespace \(key.namespace)")
+    }
+    (name, data) = (key.name, CoreV1.Secret(secret).data)
+  }
+
+  var hasKey: Bool { data["tls.key"] != nil }
+
+  func certificate(for hosts: [String]) throws(IngressFault) -> IngressRecord.Certificate {
+    guard let chain = data["tls.crt"], let key = data["tls.key"],
+      chain.utf8.count + key.utf8.count <= Self.encodedBytesMax
+    else { throw fault("must contain tls.crt and tls.key, at most 48 KiB in total") }
+    return .init(secret: name, hosts: hosts, chain: chain, key: key)
+  }
+
+  func authority() throws(IngressFault) -> IngressRecord.Certificate {
+    guard let chain = data["ca.crt"] else { throw fault("must contain ca.crt") }
+    return .init(secret: name, hosts: [], chain: chain, key: nil)
+  }
+
+  /// Reads an htpasswd file from the key `auth`, or else one hash from each key.
+  func users(isMap: Bool) throws(IngressFault) -> [String: PasswordHash] {
+    func decoded(_ text: String?) -> String { text.flatMap(Base64.decode)?.text ?? "" }
+    let file =
+      isMap ? data.entries.map { "\($0):\(decoded($1).trimmed)\n" }.joined() : decoded(data["auth"])
+    let lines = (file.removingPrefix("\u{FEFF}") ?? file).split(
+      byte: "\n", omittingEmptySubsequences: false)
+    var users: [String: PasswordHash] = [:]
+    for (index, line) in lines.map(\.trimmed).enumerated()
+    where !line.isEmpty && !line.hasPrefix(bytes: "#") {
+      let fields = line.split(byte: ":").map(String.init)
+      guard fields.count > 1, let hash = PasswordHash(fields[1]) else {
+        throw fault(
+          "has no supported password hash in entry \(index + 1); "
+            + "create it with 'htpasswd -B' and a cost of at most 12")
+      }
+      users[fields[0]] = users[fields[0]] ?? hash
+    }
+    guard !users.isEmpty else { throw fault("must contain an htpasswd file in the key auth") }
+    guard users.values.reduce(0, { $0 + $1.cost }) <= Self.passwordCostMax else {
+      throw fault("has too many expensive password hashes; lower their cost, or use auth-url")
+    }
+    return users
+  }
+
+  private func fault(_ text: String) -> IngressFault {
+    IngressFault(.badCertificate, "secret/\(name) \(text)")
+  }
+}

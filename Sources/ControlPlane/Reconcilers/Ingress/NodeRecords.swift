@@ -1,0 +1,84 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an Ingress,
+/// and `<plural>_<namespace>.<name>` for an object of Gateway API.
+enum NodeRecords {
+  /// A transaction of the store holds three times as much.
+  static let bytesMax = 512 << 10
+
+  static func name(of key: ObjectKey) -> String {
+    (key.kind == .ingress ? "" : key.kind.plural + "_") + "\(key.namespace).\(key.name)"
+  }
+
+  private static func owner(of name: String) -> ObjectKey? {
+    let (plural, rest) = name.split(atFirst: "_") ?? ("ingresses", name[...])
+    guard
+      let kind = ([.ingress, GatewayAPI.gateway] + GatewayAPI.routes).first(where: {
+        $0.plural == plural
+      }),
+      let (namespace, name) = rest.split(atFirst: ".")
+    else { return nil }
+    return PodSources.key(kind, String(name), in: String(namespace))
+  }
+
+  static func stored(for node: String, in view: ClusterView) -> [(
+    name: String, record: StoredObject
+  )] {
+    view.entries(ofNode: node).compactMap {
+      if case .desiredIngress(_, let name) = $0.key { (name, $0) } else { nil }
+    }
+  }
+
+  /// Returns the steps that give these nodes an object's records, and remove them from all others.
+  static func steps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
+    -> [Step]
+  {
+    view.objects(.node).compactMap { node in
+      let place = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
+      guard let json = records[node.meta.name]?.json else {
+        return view[place].map { Step([.remove($0)]) }
+      }
+      return view[place]?.json == json ? nil : Step([.put(place, json, from: view[place])])
+    }
+  }
+
+  /// Returns the objects of these kinds whose records or status may depend on a change.
+  static func owners(
+    of kinds: [Kind], affectedBy old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [WorkKey] {
+    var all: [ObjectKey] { kinds.flatMap { view.objects($0).compactMap(\.objectKey) } }
+    let keys: [ObjectKey]
+    switch (new ?? old)?.key {
+    case .object(let key)? where key.kind == .node:
+      keys = kinds.allSatisfy { view.count(of: $0) == 0 } || isAlike(old, new) ? [] : all
+    case .object(let key)? where key.kind == .namespace:
+      let name = HostReservations.annotation
+      keys = old?.meta.annotations[name] == new?.meta.annotations[name] ? [] : all
+    case .object(ACMENames.account)?: keys = all
+    case .object(let key)?: keys = view.members(of: .ingresses(naming: key)).compactMap(\.objectKey)
+    case .actualProxy?: keys = old == nil ? all : []
+    case .desiredIngress(_, let name)?: keys = [name].compactMap(owner)
+    case .actualIngress(let node)?:
+      let before = IngressReport(old?.json ?? JSONObject())
+      let after = IngressReport(new?.json ?? JSONObject())
+      keys = stored(for: node, in: view).filter { name, record in
+        before.failure != after.failure || before.faults[name] != after.faults[name]
+          || before.supportsFilters != after.supportsFilters
+          || min(before.revision, after.revision) < record.modRevision
+      }.compactMap { owner(of: $0.name) }
+    default: keys = []
+    }
+    return keys.filter { kinds.contains($0.kind) }.map(WorkKey.object)
+  }
+
+  private static func isAlike(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
+    guard let old, let new else { return false }
+    return old.meta.labels == new.meta.labels && old.meta.annotations == new.meta.annotations
+      && old.node?.isReady == new.node?.isReady
+      && ServingNodes.addresses(of: old) == ServingNodes.addresses(of: new)
+  }
+}

@@ -1,0 +1,58 @@
+import JSON
+import NetworkModel
+
+extension RouteTable {
+  /// The content of `table.lua`, which `Scripts/routes.lua` reads.
+  var scriptData: JSONValue {
+    let members = owners.sorted { $0.key < $1.key }.map {
+      JSONObject.Member(name: $0, value: data(of: $1))
+    }
+    return ["owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(data))]
+  }
+
+  private func data(of owner: Owner) -> JSONValue {
+    let policy = owner.policy
+    let users = policy.users.sorted { $0.key < $1.key }.map {
+      JSONObject.Member(name: $0, value: .string($1.text))
+    }
+    let https = ports.https == 443 ? "" : ":\(ports.https)"
+    return [
+      "filters": .array(policy.filters.map(\.json)), "users": .object(JSONObject(distinct: users)),
+      "auth_backend": policy.authBackend.map { .string($0.name) } ?? .null,
+      "scope": policy.scope.json, "log": .bool(policy.logsAccess),
+      "restricted": .bool(policy.restrictsAccess),
+      "https_port": owner.redirectsToHTTPS ? .string(https) : .null,
+    ]
+  }
+
+  private func data(of entry: Entry) -> JSONValue {
+    let route = entry.route
+    let targets: [JSONValue] = route.targets.map {
+      [
+        "backend": $0.backend.map { .string($0.name) } ?? .null,
+        "weight": .number(JSONNumber($0.weight)),
+      ]
+    }
+    return [
+      "name": .string(entry.owner), "host": .string(route.host), "key": .string(route.key),
+      "listener": route.listener.map { .string(name(of: $0)) } ?? .null, "scope": route.scope.json,
+      "conditions": .array(route.conditions.map(\.json)),
+      "filters": .array(route.filters.map(\.json)),
+      "targets": .array(targets), "challenge": .bool(route.isChallenge),
+    ]
+  }
+
+  /// The hosts that send every request of a listener unchanged to one backend.
+  var directHosts: [(listener: String, host: String, backend: IngressRoute.Backend)] {
+    let counts = Dictionary(entries.map { ($0.route.host, 1) }, uniquingKeysWith: +)
+    return entries.flatMap { entry -> [(String, String, IngressRoute.Backend)] in
+      let host = entry.route.host
+      guard counts[host] == 1, !HostScope.isPattern(host),
+        let backend = entry.route.targets.first?.backend,
+        entry.route == IngressRoute(host: host, .prefix("/"), to: backend),
+        let owner = owners[entry.owner], owner.policy.filters.isEmpty, !owner.policy.logsAccess
+      else { return [] }
+      return (owner.redirectsToHTTPS ? ["https"] : ["http", "https"]).map { ($0, host, backend) }
+    }
+  }
+}

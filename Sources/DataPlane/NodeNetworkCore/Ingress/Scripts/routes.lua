@@ -1,0 +1,118 @@
+-- Finds the route of a request. See IngressRoute+Key.swift for the keys.
+
+local Request = require("request")
+local data = dofile("table.lua")
+
+local routes = {}
+-- For each host: its routes by key, its regular expressions, and the length of its longest key.
+local sites = {}
+
+-- The limit keeps backtracking in one user's pattern from delaying the requests of others.
+local function compile(pattern, is_whole)
+  local text = "(*LIMIT_MATCH=200000)^(?:" .. pattern .. (is_whole and ")$" or ")")
+  local is_valid, regex = Regex.new(text, is_whole)
+  return is_valid and regex
+end
+
+for rank, route in ipairs(data.routes) do
+  local site = sites[route.host] or {keys = {}, patterns = {}, longest = 0}
+  sites[route.host] = site
+  route.rank, route.owner, route.weight = rank, data.owners[route.name], 0
+  for _, target in ipairs(route.targets) do route.weight = route.weight + target.weight end
+  for _, condition in ipairs(route.conditions) do
+    condition.regex = condition.pattern and compile(condition.pattern, true)
+  end
+  route.blocked = not route.filters[1] and not (route.targets[1] and route.targets[1].backend)
+  if route.key:sub(1, 1) == "~" then
+    route.regex = compile(route.key:sub(2), route.listener ~= nil)
+    if route.regex then table.insert(site.patterns, route) end
+  else
+    site.keys[route.key] = site.keys[route.key] or {}
+    table.insert(site.keys[route.key], route)
+    site.longest = math.max(site.longest, #route.key)
+  end
+end
+
+local function host_patterns(host)
+  local patterns = {host}
+  if host:sub(1, 1) ~= "." then
+    for dot in host:gmatch("()%.") do table.insert(patterns, "*" .. host:sub(dot)) end
+  end
+  table.insert(patterns, "")
+  return patterns
+end
+
+local function is_in_scope(scope, patterns)
+  for _, pattern in ipairs(patterns) do
+    if scope[pattern] ~= nil then return scope[pattern] end
+  end
+  return true
+end
+
+local sources = {method = Request.method, header = Request.header, query = Request.parameter}
+
+local function matches(route, request, path)
+  if route.listener then
+    if route.listener ~= request.listener then return false end
+  elseif request.listener ~= "http" and request.listener ~= "https" then
+    return false
+  elseif route.host:sub(1, 1) == "*" and route.host ~= request.hosts[2] then
+    return false -- The wildcard of an Ingress matches only one label.
+  end
+  for _, condition in ipairs(route.conditions) do
+    local value = sources[condition.source](request, condition.name)
+    if not value then return false end
+    if value ~= condition.value and not (condition.regex and condition.regex:exec(value)) then
+      return false
+    end
+  end
+  return is_in_scope(route.scope, request.hosts) and is_in_scope(route.owner.scope, request.hosts)
+    and (not route.regex or route.regex:exec(path))
+end
+
+-- Returns the first matching route of the list, unless `best` takes precedence.
+local function improve(best, list, request, path)
+  if not list then return best end
+  for _, route in ipairs(list) do
+    if best and best.rank < route.rank then break end
+    if matches(route, request, path) then return route end
+  end
+  return best
+end
+
+local function find_in(site, request, path)
+  local text = (path .. "/"):sub(1, site.longest)
+  local best = improve(nil, site.keys[path .. "/?"], request, path)
+  for slash in text:gmatch("()/") do
+    best = improve(best, site.keys[text:sub(1, slash)], request, path)
+  end
+  return improve(best, site.patterns, request, path)
+end
+
+function routes.find(request, path)
+  request.hosts = request.hosts or host_patterns(request.host)
+  local default
+  for _, host in ipairs(request.hosts) do
+    local site = sites[host]
+    if site then
+      local route = find_in(site, request, path)
+      if route then return route end
+      default = default or improve(nil, site.keys["?"], request, path)
+    end
+  end
+  return default
+end
+
+-- Returns the restricted route that the request avoids by the spelling of its path, if any.
+-- Most backends read //%61dmin as /admin.
+function routes.find_bypassed(request, found)
+  local path = request.path
+  if not path:find("[%%;\\\128-\255]") and not path:find("//", 1, true) then return nil end
+  local clean = Request.decode(path):gsub(";[^/]*", ""):gsub("[/\\]+", "/")
+  local route = routes.find(request, Request.encode(clean))
+  if not route or route == found then return nil end
+  local has_same_checks = found and found.owner == route.owner
+  return (route.blocked or route.owner.restricted and not has_same_checks) and route
+end
+
+return routes
