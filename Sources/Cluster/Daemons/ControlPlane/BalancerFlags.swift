@@ -15,7 +15,8 @@ public enum BalancerFlags {
     flags.declare(
       pool, .text,
       help: "comma-separated unused addresses on the node network to assign to LoadBalancer "
-        + "Services, such as 192.0.2.16/28 or 192.0.2.40-192.0.2.49")
+        + "Services, such as 192.0.2.16/28 or 192.0.2.40-192.0.2.49; "
+        + "or \"nodes\" to use the addresses of the nodes")
     flags.declare(
       provider, .text,
       help: "absolute path of a program that the controller manager runs to create, update "
@@ -28,6 +29,7 @@ public enum BalancerFlags {
   static func settings(_ values: FlagValues) throws(BadFlag) -> BalancerSettings {
     var settings = BalancerSettings()
     settings.pool = try addresses(values.text(pool))
+    settings.usesNodes = values.text(pool) == "nodes"
     settings.provider = values.text(provider).isEmpty ? nil : values.text(provider)
     guard settings.provider?.hasPrefix(bytes: "/") != false else {
       throw BadFlag("--\(provider): expected the absolute path of a program")
@@ -54,6 +56,8 @@ public enum BalancerFlags {
   }
 
   public static func addresses(_ text: String) throws(BadFlag) -> AddressPool {
-    do { return try AddressPool(parsing: text) } catch { throw BadFlag("--\(pool): \(error)") }
+    do { return try AddressPool(parsing: text == "nodes" ? "" : text) } catch {
+      throw BadFlag("--\(pool): \(error)")
+    }
   }
 }

@@ -57,7 +57,7 @@ enum Announcers {
     }
   }
 
-  private static func endpoints(of service: ServiceName, in view: ClusterView)
+  static func endpoints(of service: ServiceName, in view: ClusterView)
     -> [EndpointsRecord.Endpoint]
   {
     view.endpointsRecords(of: service).flatMap { stored -> [EndpointsRecord.Endpoint] in

@@ -29,6 +29,13 @@ struct BalancedService {
   var ingress: [CoreV1.LoadBalancerIngress] { CoreV1.Service(object).status.loadBalancer.ingress }
   var addresses: [IPAddress] { ingress.compactMap { IPAddress($0.ip) } }
   var conditions: [Condition] { CoreV1.Service(object).status.conditions }
+  /// Whether the Service has the addresses of the nodes now.
+  var usesNodes: Bool { conditions[Self.condition]?.reason == NodeAssignment.reason }
+
+  func hasPoolAddress(in view: ClusterView) -> Bool {
+    addresses.contains { view.balancer(at: $0)?.service == name }
+  }
+
   var isLocal: Bool { spec.externalTrafficPolicy == "Local" }
 
   var families: [IPFamily] {
@@ -40,9 +47,9 @@ struct BalancedService {
   func balancerClass(_ settings: BalancerSettings, in view: ClusterView) -> BalancerClass? {
     if let named = spec.loadBalancerClass { return BalancerClass(rawValue: named) }
     if object.meta.finalizers.contains(CloudBalancer.finalizer) { return .cloud }
-    if addresses.contains(where: { view.balancer(at: $0)?.service == name }) { return .local }
+    if hasPoolAddress(in: view) { return .local }
     if settings.provider != nil { return .cloud }
-    return settings.pool.isEmpty ? nil : .local
+    return settings.pool.isEmpty && !settings.usesNodes && !usesNodes ? nil : .local
   }
 
   /// Plans the status, together with `intents`. A change of the condition is told by an Event.

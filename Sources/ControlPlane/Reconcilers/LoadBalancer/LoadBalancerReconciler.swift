@@ -7,6 +7,7 @@ public import ReconcilerKit
 /// Gives Services of type LoadBalancer their way in. Each kind of key has a planner of its own:
 ///
 ///     a Service                        PoolAssignment   takes addresses of the pool
+///                                      NodeAssignment   or those of the nodes
 ///     /network/balancers/<address>     Announcers       chooses nodes, and frees the address
 ///     /allocations/balancer/<uid>      CloudBalancer    runs the provider
 public struct LoadBalancerReconciler: Reconciler {
@@ -26,6 +27,9 @@ public struct LoadBalancerReconciler: Reconciler {
     case .key(.object(let key)):
       guard let service = BalancedService(view[key]) else { return Self.forget(view[key]) }
       guard service.balancerClass(settings, in: view) == .local else { return .nothing }
+      if settings.usesNodes, !service.hasPoolAddress(in: view) {
+        return NodeAssignment(service: service, view: view).plan(at: context.now)
+      }
       return PoolAssignment(service: service, pool: settings.pool, view: view).plan(at: context.now)
     case .key(.balancer(let address)): return Announcers.plan(address, in: view)
     case .key(.allocation(.cloudBalancer, let uid)):
@@ -57,7 +61,18 @@ public struct LoadBalancerReconciler: Reconciler {
       case .allocation(.cloudBalancer, _): [changed.key]
       default: []
       }
-    return keys.map(WorkKey.key)
+    let affectsAll = settings.usesNodes && Self.affectsNodeAddresses(old, new)
+    return (keys + (affectsAll ? view.members(of: .loadBalancers).map(\.key) : [])).map(WorkKey.key)
+  }
+
+  private static func affectsNodeAddresses(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
+    switch (new ?? old)?.key {
+    case .object(let key)? where key.kind == .node:
+      old?.node?.isReady != new?.node?.isReady
+        || old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
+    case .desiredIngress?: old?.json["ports"] != new?.json["ports"]
+    default: BalancedService(old) != nil || BalancedService(new) != nil
+    }
   }
 
   private static func keys(of object: StoredObject?) -> [StoreKey] {

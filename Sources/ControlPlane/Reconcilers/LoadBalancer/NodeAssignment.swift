@@ -1,0 +1,79 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// Gives a Service the addresses of the nodes. The Service proxies then forward its ports there.
+struct NodeAssignment {
+  let service: BalancedService
+  let view: ClusterView
+
+  /// The ports that a Service must not take from the hosts, because the cluster would be lost.
+  private static let hostPorts: [String: String] = [
+    "22/TCP": "SSH", "179/TCP": "BGP", "2379/TCP": "the store", "2380/TCP": "the store",
+    "6443/TCP": "the API server", "10250/TCP": "the node agent", "2381/TCP": "the store",
+    "6444/TCP": "Keelson", "6444/UDP": "Keelson",
+    "8472/UDP": "VXLAN", "51871/UDP": "WireGuard",
+  ]
+
+  func plan(at now: WallTime) -> Plan {
+    let taken = takenPorts
+    for port in Self.ports(of: service) {
+      guard let user = taken[port] else { continue }
+      return service.show(
+        [],
+        .balancerFailed(
+          "PortInUse", "port \(port) of the nodes is used by \(user); choose another port"), at: now
+      )
+    }
+    let serving = Set(Announcers.endpoints(of: service.name, in: view).compactMap(\.node))
+    let nodes = view.objects(.node).filter { $0.node?.isReady == true }.compactMap(
+      BalancerNode.init
+    )
+    .filter { !service.isLocal || serving.contains($0.name) }
+    let wanted = service.spec.loadBalancerIP
+    let addresses = Set(nodes.flatMap(\.addresses)).sorted().filter {
+      service.families.contains($0.family) && (wanted.isEmpty || IPAddress(wanted) == $0)
+    }
+    let ingress = addresses.map { address in
+      CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
+    }
+    let lack =
+      "no ready node\(service.isLocal ? " with an endpoint" : "") has \(wanted.isEmpty ? "an address" : "its loadBalancerIP")"
+    let state: Condition =
+      addresses.isEmpty
+      ? .balancerAwaited("NoNodes", lack)
+      : .balancerReady(Self.reason, "the nodes' own addresses are used")
+    return service.show(ingress, state, at: now)
+  }
+
+  static let reason = "NodeAddresses"
+
+  private static func ports(of service: BalancedService) -> [String] {
+    service.spec.ports.map { "\($0.port)/\($0.protocol.isEmpty ? "TCP" : $0.protocol)" }
+  }
+
+  /// The users of ports. Of two Services, the older one keeps a port, as in the proxies.
+  private var takenPorts: [String: String] {
+    var taken = Self.hostPorts
+    for other in view.members(of: .loadBalancers).compactMap(BalancedService.init)
+    where other.object.createRevision < service.object.createRevision && other.usesNodes {
+      for port in Self.ports(of: other) { taken[port] = "the Service \(other.name)" }
+    }
+    let api = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]
+    if let port = api?.json["spec"]?["ports"]?[0]?["targetPort"]?.int64 {
+      taken["\(port)/TCP"] = "the API server"
+    }
+    for node in view.objects(.node) {
+      taken["\(CoreV1.Node(node).status.daemonEndpoints.kubeletEndpoint.Port)/TCP"] =
+        "the node agent"
+      guard let record = NodeRecords.stored(for: node.meta.name, in: view).first?.record else {
+        continue
+      }
+      let ports = IngressRecord(.object(record.json)).ports
+      for port in [ports.http, ports.https] { taken["\(port)/TCP"] = "the ingress controller" }
+    }
+    return taken
+  }
+}
