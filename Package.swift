@@ -115,7 +115,7 @@ let table = [
     ["Base", "JSON", "Objects", "CEL", "Schemas", "NetworkModel"]),
   Row(
     "ObjectRules", "ControlPlane", .pure,
-    ["Base", "JSON", "CEL", "Objects", "Schemas", "ReconcilerKit"],
+    ["Base", "JSON", "HTTP", "CEL", "Objects", "Schemas", "NetworkModel", "ReconcilerKit"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
     "Registry", "ControlPlane", .pure,
@@ -123,7 +123,8 @@ let table = [
   Row(
     "Reconcilers", "ControlPlane", .pure,
     [
-      "Base", "JSON", "HTTP", "Objects", "Schemas", "NetworkModel", "ReconcilerKit", "ObjectRules",
+      "Base", "JSON", "HTTP", "Regex", "Objects", "Schemas", "NetworkModel", "ReconcilerKit",
+      "ObjectRules",
       "Registry",
     ]),
   Row(
@@ -161,7 +162,8 @@ let table = [
     ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "ImageStoreCore"]),
   Row(
     "NodeNetworkCore", "DataPlane", .pure,
-    ["Base", "Netlink", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel"]),
+    ["Base", "Netlink", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel"],
+    excluded: ["Ingress/Scripts", "Ingress/generate.py"]),
   Row(
     "NodeNetwork", "DataPlane", .shell,
     [
@@ -191,6 +193,18 @@ let table = [
       "Base", "Linux", "JSON", "EventLoop", "KubeClientCore", "KubeClient", "ReconcilerKit",
       "ControllerRuntimeCore",
     ]),
+  Row(
+    "ACMECore", "AddOns", .pure,
+    [
+      "Base", "JSON", "Objects", "NetworkModel", "KubeClientCore", "ReconcilerKit", "ObjectRules",
+      "ControllerRuntimeCore",
+    ]),
+  Row(
+    "ACME", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Objects",
+      "KubeClientCore", "KubeClient", "ReconcilerKit", "ControllerRuntime", "ACMECore",
+    ]),
   Row("PromQL", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row(
     "MonitoringCore", "AddOns", .pure,
@@ -218,7 +232,7 @@ let table = [
     "Docker", "AddOns", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "Transport", "KubeClientCore", "KubeClient", "DeliveryCore",
-      "Delivery", "DockerCore",
+      "Delivery", "DockerCore", "Objects", "PodHistory",
     ]),
   Row(
     "MesosCore", "AddOns", .pure,
@@ -238,7 +252,8 @@ let table = [
   Row(
     "AddOnBundles", "AddOns", .pure,
     [
-      "Base", "JSON", "KubeClientCore", "ImageStoreCore", "DeliveryCore", "MesosCore",
+      "Base", "JSON", "KubeClientCore", "ImageStoreCore", "DeliveryCore", "MesosCore", "Objects",
+      "ReconcilerKit",
       "ControllerRuntimeCore",
     ]),
 
@@ -259,7 +274,7 @@ let table = [
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
-      "ClusterCore", "ClusterHistory",
+      "ClusterCore", "ClusterHistory", "ACME",
     ]),
   Row(
     "Cluster", "Cluster", .shell,
@@ -459,7 +474,7 @@ let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
   "DeliveryCore", "Delivery", "MesosCore", "Mesos", "StoreCommands", "Manual", "CLICore", "CLI",
-  "ControllerRuntimeCore", "ControllerRuntime",
+  "ControllerRuntimeCore", "ControllerRuntime", "ACMECore", "ACME",
 ]
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [

@@ -40,7 +40,7 @@ public struct AddOn: Sendable {
   }
 
   public static let all: [AddOn] = [
-    .marathon, .monitoring, .offers, .pipelines, .registry, .rollouts,
+    .acme, .gateway, .marathon, .monitoring, .offers, .pipelines, .registry, .rollouts,
   ]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.

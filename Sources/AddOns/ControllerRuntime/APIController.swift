@@ -58,9 +58,9 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   private func take(_ event: CollectionChange, of collection: FollowedCollection) {
     if case .interrupted(let failure) = event {
-      if collection.isOptional, failure.status == 404 {
+      if collection.isOptional, failure.status == 404 || failure.status == 403 {
         if !cache.hasListed(collection) { take(.listed([]), of: collection) }
-        return
+        if failure.status == 404 { return }
       }
       return logger.warn("watch failed", ["path": collection.path, "error": failure])
     }

@@ -6,7 +6,7 @@ public struct FollowedCollection: Hashable, Sendable {
   public let kind: String
   private let namespace: String?
   private let label: String?
-  /// Such a collection counts as empty while its kind is not defined.
+  /// Such a collection counts as empty while its kind is not defined, or may not be read.
   public private(set) var isOptional = false
 
   /// A namespace narrows the collection, and so does the key of a label that the objects must have.

@@ -87,7 +87,7 @@ enum DER {
   }
 
   /// The content is shorter than 64 KiB.
-  private static func element(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
+  static func element(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
     let (high, low) = (UInt8(content.count >> 8), UInt8(content.count & 0xFF))
     let length: [UInt8] = high > 0 ? [0x82, high, low] : low >= 0x80 ? [0x81, low] : [low]
     return [tag] + length + content

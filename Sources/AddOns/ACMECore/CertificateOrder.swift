@@ -1,0 +1,102 @@
+public import Base
+import JSON
+public import KubeClientCore
+import NetworkModel
+import ObjectRules
+import Objects
+import ReconcilerKit
+
+/// The certificate that one Secret should contain.
+public struct CertificateOrder: Sendable {
+  let secret: ObjectKey
+  /// The hosts of all objects that use the Secret, sorted.
+  public private(set) var hosts: [String] = []
+  /// The reasons why hosts were left out.
+  private(set) var problems: [String] = []
+  private let users: [StoredObject]
+  private let stored: StoredObject?
+  private let server: String
+
+  /// The annotation that marks a Secret as managed. Its value is the URL of the ACME server.
+  private static let mark = "keelson.dev/acme-server"
+
+  init(_ secret: ObjectKey, server: String, in view: ClusterView) {
+    (self.secret, self.server, stored) = (secret, server, view[secret])
+    users = view.members(of: .ingresses(naming: secret)).filter {
+      ACMENames.isRequested(by: $0) && $0.meta.namespace == secret.namespace
+        && Self.isOwn($0, in: view)
+    }
+    let wanted = users.flatMap(Self.requests).filter { $0.secret == secret }.flatMap(\.hosts)
+    guard !wanted.isEmpty else { return }
+    guard stored == nil || stored?.meta.annotations[Self.mark] != nil else {
+      problems = [
+        "the Secret already exists and is not managed by Keelson; delete it or use another name"
+      ]
+      return
+    }
+    // All namespaces share one account, for which the CA remembers validated hosts.
+    let reservations = HostReservations(in: view)
+    for host in Set(wanted).sorted() {
+      let problem =
+        HostScope.isPattern(host)
+        ? "HTTP validation needs exact host names, not \(host.isEmpty ? "*" : host)"
+        : reservations.objection(to: host, in: [secret.namespace])
+      if let problem { problems = problems.prefix(2) + [problem] } else { hosts.append(host) }
+    }
+  }
+
+  private static func isOwn(_ object: StoredObject, in view: ClusterView) -> Bool {
+    if object.objectKey?.kind == .ingress {
+      return IngressClasses.find(for: object.json, in: view).map(IngressClasses.isOwn) == true
+    }
+    return GatewayAPI.ownClass(of: object, in: view) != nil
+  }
+
+  /// Returns the certificates that an Ingress or a Gateway requests.
+  static func requests(of object: StoredObject) -> [(secret: ObjectKey, hosts: [String])] {
+    guard ACMENames.isRequested(by: object) else { return [] }
+    let namespace = object.meta.namespace
+    guard object.objectKey?.kind == .ingress else {
+      return (object.json["spec"]?["listeners"]?.array ?? []).compactMap { listener in
+        listener["tls"]?["certificateRefs"]?[0].flatMap {
+          GatewayAPI.key($0, of: .secret, from: namespace)
+        }
+        .map { ($0, [listener["hostname"]?.string ?? ""]) }
+      }
+    }
+    let spec = NetworkingV1.Ingress(object).spec
+    let ruleHosts = spec.rules.map(\.host)
+    return spec.tls.compactMap { entry in
+      PodSources.key(.secret, entry.secretName, in: namespace).map {
+        ($0, entry.hosts.isEmpty ? ruleHosts : entry.hosts)
+      }
+    }
+  }
+
+  /// The stored certificate, if the configured server has issued it.
+  var currentChain: Bytes? {
+    guard let stored, stored.meta.annotations[Self.mark] == server else { return nil }
+    return CoreV1.Secret(stored).data["tls.crt"].flatMap(Base64.decode)
+  }
+
+  /// Returns the write that stores a certificate. It fails if someone else has replaced the Secret.
+  public func write(chain: Bytes, key: Bytes) -> APIWrite {
+    let address = ObjectAddress("v1", "Secret", namespace: secret.namespace, name: secret.name)
+    let fields: JSONValue = [
+      "metadata": ["annotations": [Self.mark: .string(server)], "uid": .text(stored?.meta.uid)],
+      "type": "kubernetes.io/tls",
+      "data": ["tls.crt": .string(Base64.encode(chain)), "tls.key": .string(Base64.encode(key))],
+    ]
+    return stored == nil ? .create(address, fields) : .patch(address, fields)
+  }
+
+  /// Returns the Events that report the result to the users of the Secret.
+  public func events(failure: String?, at now: WallTime) -> [APIWrite] {
+    let result = failure ?? "stored a certificate for \(hosts.joined(separator: ", "))"
+    return users.map {
+      .event(
+        about: .object($0.json), reason: failure == nil ? "CertificateIssued" : "CertificateFailed",
+        message: "secret/\(secret.name): \(result)".truncated(), isWarning: failure != nil, at: now)
+    }
+  }
+}

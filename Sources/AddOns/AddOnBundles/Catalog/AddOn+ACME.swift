@@ -1,0 +1,47 @@
+import Base
+import JSON
+import KubeClientCore
+import Objects
+import ReconcilerKit
+
+extension AddOn {
+  static let acme = AddOn(
+    name: "acme", version: 1, summary: "TLS certificates from Let's Encrypt or another ACME server",
+    settings: [
+      AddOnSetting(
+        name: "server", defaultValue: "https://acme-v02.api.letsencrypt.org/directory",
+        help: "ACME directory; using it accepts its terms of service",
+        format: .init(description: "an https:// URL") { $0.hasPrefix(bytes: "https://") }),
+      AddOnSetting(
+        name: "email", defaultValue: "none", help: "contact address of the ACME account",
+        format: AddOnSetting.Format(description: "an email address") {
+          $0.split(byte: "@").count == 2
+        }.or("none")),
+      AddOnSetting(
+        name: "ca-file", defaultValue: "none",
+        help: "CA certificates that verify a private ACME server",
+        format: AddOnSetting.Format(description: "an absolute path") { $0.hasPrefix(bytes: "/") }
+          .or("none")),
+    ]
+  ) { context in
+    let account = ACMENames.account
+    let rules: JSONValue = [
+      RBAC.rule("", ["secrets"], ["get", "list", "watch", "create", "patch"]),
+      RBAC.rule("", ["namespaces"], ["list", "watch"]), RBAC.rule("", ["events"], ["create"]),
+      RBAC.rule("networking.k8s.io", ["ingresses", "ingressclasses"], ["list", "watch"]),
+      RBAC.rule(.string(GatewayAPI.group), ["gateways", "gatewayclasses"], ["list", "watch"]),
+    ]
+    let options = ["email", "ca-file"].filter { context[$0] != "none" }.map {
+      "--\($0)=\(context[$0])"
+    }
+    return AddOnBundle(
+      objects: [
+        ObjectAddress("v1", "Namespace", name: account.namespace).object(),
+        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name).object(),
+      ] + RBAC.rights(of: "acme", rules),
+      process: AddOnProcess(
+        arguments: ["acme", "--kubeconfig", context.kubeconfig, "--acme-server", context["server"]]
+          + options),
+      hints: ["Request a certificate:  kubectl annotate ingress NAME \(ACMENames.annotation)=true"])
+  }
+}
