@@ -20,6 +20,11 @@ public struct LocalImage: Hashable, Sendable {
   /// Folders that stay writable even where the root is read-only.
   public var volumes: [String] = []
 
+  /// Docker's `Healthcheck` as JSON, or an empty string.
+  public var healthCheck = ""
+  /// The labels as one line of text, for an Event.
+  public var labels = ""
+
   public init(id: String) {
     self.id = id
   }

@@ -58,6 +58,9 @@ public struct ImageConfiguration: Sendable {
     image.user = defaults["User"]?.string ?? ""
     image.stopSignal = defaults["StopSignal"]?.string ?? ""
     image.volumes = defaults["Volumes"]?.object?.members.map(\.name).sorted() ?? []
+    image.healthCheck = defaults["Healthcheck"]?.text().truncated(bytesMax: 32 << 10) ?? ""
+    let labels = (defaults["Labels"]?.object?.members ?? []).map { "\($0.name)=\($0.value.text())" }
+    image.labels = labels.sorted().joined(separator: ", ").truncated(bytesMax: 900)
     return image
   }
 }

@@ -2,8 +2,8 @@ import JSON
 
 /// The operating system and the architecture of an image, named as in GOOS and GOARCH.
 public struct Platform: Equatable, Sendable, CustomStringConvertible {
-  var system = "linux"
-  var architecture: String
+  public var system = "linux"
+  public var architecture: String
   var variant = ""
 
   #if arch(arm64)

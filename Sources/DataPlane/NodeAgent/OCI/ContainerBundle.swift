@@ -3,6 +3,7 @@ import ImageStoreCore
 import JSON
 import Linux
 import NodeAgentCore
+import Objects
 
 /// The folder from which the runtime starts a container, `<pod>/containers/<name>`:
 ///
@@ -48,7 +49,7 @@ struct ContainerBundle: Sendable {
     plan.volumes = mounts
     plan.devices = try
       (oci.edits.deviceNodes + VolumeDirectories(folder).deviceNodes(oci.blockDevices))
-      .map(ContainerHost.Device.init)
+      .map(ContainerHost.Device.all).flatMap(\.self)
     plan.imageMounts = try root.makeVolumes(plan.imageVolumes, users: sandbox.users)
     let process = try plan.process()
     let configuration = plan.configuration(
@@ -61,7 +62,23 @@ struct ContainerBundle: Sendable {
 
   /// The document for `runc exec --process`.
   func process(_ arguments: [String], isTerminal: Bool) throws(HostFailure) -> JSONValue {
-    try process().json(arguments, isTerminal: isTerminal)
+    let exec = ContainerControl.Exec(arguments)
+    var process = try process()
+    try process.apply(exec, accounts: exec.user == nil ? ImageAccounts() : currentAccounts())
+    return process.json(exec.command, isTerminal: isTerminal)
+  }
+
+  /// Reads the accounts again, because many images create or renumber their user when they start.
+  private func currentAccounts() throws(HostFailure) -> ImageAccounts {
+    guard
+      let place = (try? JSONValue(parsing: Files.read(path + "/config.json")))?["root"]?["path"]?
+        .string
+    else {
+      throw HostFailure("cannot read the OCI bundle \(path)")
+    }
+    let root = ContainerRoot(path: place, bundle: path)
+    return ImageAccounts(
+      passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
   }
 
   func process() throws(HostFailure) -> ContainerProcess {

@@ -38,7 +38,7 @@ extension ContainerHost {
     return Substring(line).dropFirst(name.count).split(whereSeparator: \.isWhitespace).first ?? ""
   }
 
-  private static func devices(in folder: String) throws(Errno) -> [Device] {
+  fileprivate static func devices(in folder: String) throws(Errno) -> [Device] {
     var found: [Device] = []
     for path in try Files.list(folder).map({ "\(folder)/\($0)" }) where !ownEntries.contains(path) {
       if let node = DeviceNode(at: path) {
@@ -55,6 +55,18 @@ extension ContainerHost {
 }
 
 extension ContainerHost.Device {
+  /// Returns the device, or all devices below a directory such as /dev/dri.
+  static func all(_ wanted: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
+    guard (try? Files.status(wanted.hostPath))?.kind == .folder else { return [try Self(wanted)] }
+    let found = try trying(to: "list \(wanted.hostPath)") { () throws(Errno) in
+      try ContainerHost.devices(in: wanted.hostPath)
+    }
+    return try found.map { device throws(HostFailure) in
+      let path = wanted.path + device.path.dropFirst(wanted.hostPath.count)
+      return try Self(.init(path: path, hostPath: device.path, permissions: wanted.permissions))
+    }
+  }
+
   /// Reads the host's file of a device that a container gets.
   init(_ wanted: ContainerEdits.DeviceNode) throws(HostFailure) {
     let path = try trying(to: "find the device \(wanted.hostPath)") { () throws(Errno) in

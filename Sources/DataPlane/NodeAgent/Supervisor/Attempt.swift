@@ -2,6 +2,7 @@ import Base
 import EventLoop
 import Linux
 import NodeAgentCore
+import Objects
 
 /// One attempt of one container, from its spawn or adoption to its sweep.
 final class Attempt {
@@ -18,6 +19,8 @@ final class Attempt {
   private var watcher: ProcessWatcher?
   private var handle: ProcessDescriptor?
   private var commands: [Command] = []
+  /// The runtime ID of a container whose program waits for a client to attach.
+  private var unopenedID: String?
 
   private struct Command {
     weak var process: ExecProcess?
@@ -95,6 +98,10 @@ final class Attempt {
   }
 
   func open(runtimeID: String) {
+    if streams.awaitsClient {
+      unopenedID = runtimeID
+      return
+    }
     context.tolerating("link the log of container \(spec.name) in \(PodLogs.linksDirectory)") {
       try streams.log.link(containerID: runtimeID.isEmpty ? processID : runtimeID)
     }
@@ -130,7 +137,19 @@ final class Attempt {
     if request.command.isEmpty {
       session.target = streams
       streams.attach(session)
+      if let id = unopenedID.take() { open(runtimeID: id) }
       return session.targetIsReady()
+    }
+    let exec = ContainerControl.Exec(request.command)
+    try spec.authorize(exec)
+    if let name = exec.signal {
+      guard let signal = Signal(stopSignal: name) else {
+        throw HostFailure("unknown signal \(name)")
+      }
+      try trying(to: "send \(name)") { () throws(Errno) in
+        try process?.signal(signal, boot: context.boot)
+      }
+      return session.finish(.exited(code: 0))
     }
     let command = ExecProcess(for: session, context)
     session.target = command

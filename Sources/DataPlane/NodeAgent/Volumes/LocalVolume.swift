@@ -44,7 +44,8 @@ struct LocalVolume {
     do throws(HostFailure) {
       switch order {
       case .make(let bytes):
-        if !Files.exists(folder) { try make(bytes: bytes) }
+        let reason = bytes == VolumeOrder.unlimitedBytes ? "the PVC requests no size limit" : nil
+        if !Files.exists(folder) { try make(bytes: bytes, unlimitedReason: reason) }
         return try keep(bytes: bytes)
       case .keep(let bytes): return try keep(bytes: bytes)
       case .recover(let bytes, let source, let claim):

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// The changes to a container that give it its devices. The JSON form is `containerEdits` of the
 /// Container Device Interface (CDI) specification.
@@ -93,6 +94,23 @@ public struct ContainerEdits: Hashable, Sendable {
     }
     deviceNodes = try response.messages(3).map {
       DeviceNode(path: $0.string(1), hostPath: $0.string(2), permissions: $0.string(3))
+    }
+  }
+
+  /// Collects the devices that a container gets with `ContainerControl.deviceVolumePrefix`.
+  init(deviceVolumesOf container: JSONValue, in pod: JSONValue) {
+    for mount in container["volumeMounts"]?.array ?? []
+    where mount["subPath"] == nil && mount["subPathExpr"] == nil {
+      guard let name = mount["name"]?.string?.removingPrefix(ContainerControl.deviceVolumePrefix),
+        case let access = String(name.prefix { $0 != "-" }),
+        ContainerControl.isDeviceAccess(access),
+        let volume = pod["spec"]?["volumes"]?.array?.first(where: { $0["name"] == mount["name"] }),
+        let source = volume["hostPath"]?["path"]?.string, (source + "/").hasPrefix(bytes: "/dev/"),
+        let target = mount["mountPath"]?.string
+      else { continue }
+      deviceNodes.append(
+        DeviceNode(
+          path: target, hostPath: source, permissions: mount["readOnly"] == true ? "r" : access))
     }
   }
 

@@ -62,7 +62,11 @@ struct PodPlanDraft {
       if orders.sandbox != nil, view.resizeRefusal == nil { orders.resources = setup.resources }
     }
     if standing.restartsAll(pod), !resetAll(pod) { return }
-    for spec in due(pod, isOver: isOver) { converge(spec, of: pod) }
+    if let grace = pod.stopGraceSeconds {
+      for index in orders.containers.indices { halt(index, graceSeconds: grace) }
+    } else {
+      for spec in due(pod, isOver: isOver) { converge(spec, of: pod) }
+    }
     runEphemeral(pod, isOver: isOver)
     drop(notIn: pod)
     if isOver {

@@ -17,7 +17,7 @@ public struct ContainerHost: Sendable {
 
   /// A file that stands for a device.
   public struct Device: Sendable {
-    let path: String
+    public let path: String
     let json: JSONValue
     /// The rule of the device cgroup that allows access to it.
     let rule: JSONValue

@@ -82,6 +82,7 @@ struct ContainerRecipe: Sendable {
     oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
     oci.blockDevices = try setup.volumes.devices(of: reader)
     (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
+    oci.edits.append(ContainerEdits(deviceVolumesOf: reader.value, in: fields.pod))
     try oci.security.resolveAppArmor(of: reader, in: fields.pod, on: reading.securityModules)
 
     var defaults = [EnvironmentVariable("PATH", Self.searchPath)]

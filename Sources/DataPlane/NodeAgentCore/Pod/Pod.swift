@@ -25,6 +25,8 @@ public struct Pod: Equatable, Sendable {
   public var restartPolicy: RestartPolicy
   /// How long the pod may run at all, whole seconds; nil for ever.
   public var activeDeadlineSeconds: Int?
+  /// The value of `ContainerControl.stopAnnotation`. No container runs while it is set.
+  var stopGraceSeconds: Int?
   /// From SIGTERM to SIGKILL, whole seconds; Kubernetes' default is 30.
   public var gracePeriodSeconds: Int
   /// `metadata.deletionTimestamp` is set: the pod is to be stopped and its end reported.

@@ -100,6 +100,8 @@ extension Pod {
     traits = containers.traits
     oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
     pidsMax = reading.podPIDsMax
+    let stop = value["metadata"]?["annotations"]?[ContainerControl.stopAnnotation]?.string
+    stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
       () throws(PodError) in try spec["activeDeadlineSeconds"].seconds()
     }

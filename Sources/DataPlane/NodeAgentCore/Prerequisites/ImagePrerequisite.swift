@@ -94,7 +94,11 @@ struct ImagePrerequisite: Sendable {
   private mutating func arrive(_ image: LocalImage, _ text: String, _ turn: inout PrerequisiteStep)
   {
     self.image = image
+    self.image?.labels = ""
     obstacle = nil
     turn.remarks.append(.normal("Pulled", text, container: container))
+    if attempt == 1, !image.labels.isEmpty {
+      turn.remarks.append(.normal("ImageLabels", image.labels, container: container))
+    }
   }
 }

@@ -37,6 +37,10 @@ struct ContainerReading {
     if let obstacle = view.obstacles[name] {
       waiting = .waiting(reason: obstacle.reason, message: obstacle.message)
     }
+    if pod.stopGraceSeconds != nil {
+      waiting = .waiting(
+        reason: "Stopped", message: "the pod has the annotation \(ContainerControl.stopAnnotation)")
+    }
     var status = status(of: name, restarts: restarts, waiting: waiting)
     if isEnding, view.record?[name] == nil, order == nil || isOver(order) {
       status.state = .neverBegan
@@ -46,9 +50,10 @@ struct ContainerReading {
       if status.isRunning { status.image = oci.imageName }
       status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
       // `keelson compose` gives these paths claims. The root shows that the node has responded.
-      if order?.spec.environment.contains(where: { $0.name == "KEELSON_REPORT_IMAGE_VOLUMES" })
-        == true
-      {
+      if let request = order?.spec.environment.first(where: {
+        $0.name == ContainerControl.inspectVariable
+      }) {
+        if request.value == "2" { status.imageHealthCheck = oci.image.healthCheck }
         status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }
       }
       status.allocated = oci.resources.requests

@@ -39,6 +39,7 @@ public struct PodStatus: Equatable, Sendable {
     public var imageID = ""
     /// The image's root and `VOLUME` paths, reported only if the container asks for them.
     var imagePaths: [String] = []
+    var imageHealthCheck = ""
     /// The resources that the node has granted, and those that are in force.
     public var allocated: ResourceLimits?
     public var resources: ContainerResources?

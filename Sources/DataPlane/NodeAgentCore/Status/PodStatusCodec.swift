@@ -88,8 +88,11 @@ extension PodStatus.ContainerStatus {
     object["image"] = .string(image)
     object["imageID"] = .string(imageID)
     if !imagePaths.isEmpty {
-      object["volumeMounts"] = .array(
-        imagePaths.map { ["name": "image", "mountPath": .string($0)] })
+      var entries: [JSONValue] = imagePaths.map { ["name": "image", "mountPath": .string($0)] }
+      if !imageHealthCheck.isEmpty {
+        entries.append(["name": "healthcheck", "mountPath": .string(imageHealthCheck)])
+      }
+      object["volumeMounts"] = .array(entries)
     }
     object["allocatedResources"] = allocated?.resourceList
     if let resources {

@@ -51,13 +51,14 @@ extension OCIContainer {
 extension LocalImage {
   fileprivate var json: JSONValue {
     func list(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
-    return [
+    return .present([
       "id": .string(id), "digestName": .string(digestName), "layers": list(layers),
       "sizeBytes": .number(JSONNumber(sizeBytes)), "entrypoint": list(entrypoint),
       "command": list(command), "environment": list(environment),
       "workingFolder": .string(workingFolder), "user": .string(user),
       "stopSignal": .string(stopSignal), "volumes": list(volumes),
-    ]
+      "healthCheck": healthCheck.isEmpty ? .none : .string(healthCheck),
+    ])
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
@@ -72,6 +73,7 @@ extension LocalImage {
     user = try reader["user"].string()
     stopSignal = try reader["stopSignal"].string()
     volumes = try reader["volumes"].required().strings()
+    healthCheck = try reader.optional("healthCheck")?.string() ?? ""
   }
 }
 

@@ -23,6 +23,11 @@ public enum VolumeOrder: Hashable, Sendable {
   /// No further pod may mount the CSI volume. Unstage it once no pod has it mounted.
   case release
 
+  /// The PVC annotation that requests a plain directory, which reserves no space and has no limit.
+  public static let unlimitedAnnotation = "keelson.dev/unlimited-size"
+  /// The size with which `make` orders a plain directory. No node can reserve it.
+  public static let unlimitedBytes: Int64 = 1 << 52
+
   /// The parameters for mounting a CSI volume that do not come with the pod.
   public struct Use: Hashable, Sendable {
     public var accessMode: String

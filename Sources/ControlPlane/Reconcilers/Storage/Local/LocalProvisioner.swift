@@ -16,7 +16,8 @@ public struct LocalProvisioner: Reconciler {
   public let electsLeader = true
   public let collections: [Collection] = [
     .objects(.event), .objects(.node), .objects(.persistentVolume),
-    .objects(.persistentVolumeClaim), .objects(.storageClass), .nodes,
+    .objects(.persistentVolumeClaim), .objects(.storageClass), .objects(.resourceQuota),
+    .objects(.limitRange), .nodes,
   ]
 
   /// StorageClasses name this provisioner so.

@@ -26,7 +26,15 @@ struct VolumeMaking {
       claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
-    let request = VolumeRequest(claim: claim, storage: storage)
+    var request = VolumeRequest(claim: claim, storage: storage)
+    // A quota may arrive while the node works, and the result must match the order that it got.
+    if case .make(let bytes) = operation.order {
+      request.isUnlimited = bytes == VolumeOrder.unlimitedBytes
+    } else if claim.meta.annotations[VolumeOrder.unlimitedAnnotation] == "true" {
+      request.isUnlimited = [.resourceQuota, .limitRange].allSatisfy {
+        view.count(of: $0, in: claim.key.namespace) == 0
+      }
+    }
     return request.refusal == nil ? request : nil
   }
 
@@ -54,7 +62,7 @@ struct VolumeMaking {
         named: place.name, at: path, on: node.meta, unlimitedBecause: reason)
       return write(
         [.create(.persistentVolume, volume), operation.give(.keep(bytes: bytes))],
-        event: success(claim, unlimitedBecause: reason))
+        event: success(claim, unlimitedBecause: request.isUnlimited ? nil : reason))
     case .failed(let cause): return .telling([request.failure(cause)], in: view)
     case .awaitsRestart, .deleted, nil: return .nothing
     }

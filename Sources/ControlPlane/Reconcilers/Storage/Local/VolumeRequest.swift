@@ -6,6 +6,8 @@ import ReconcilerKit
 struct VolumeRequest {
   let claim: VolumeClaim
   let storage: StorageClass
+  /// Whether the volume is to be a plain directory.
+  var isUnlimited = false
 
   /// The annotation of a PersistentVolume that says why it is a plain directory.
   static let unlimitedAnnotation = "keelson.dev/size-not-enforced"
@@ -18,7 +20,7 @@ struct VolumeRequest {
   /// The order that creates the volume, either empty or from a deleted one.
   var order: VolumeOrder {
     guard let source = claim.meta.annotations[VolumeRecovery.annotation] else {
-      return .make(bytes: capacity.value)
+      return .make(bytes: isUnlimited ? VolumeOrder.unlimitedBytes : capacity.value)
     }
     return .recover(
       bytes: capacity.value, from: source, claim: "\(claim.key.namespace)/\(claim.key.name)")

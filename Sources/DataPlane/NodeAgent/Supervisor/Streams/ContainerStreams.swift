@@ -12,6 +12,8 @@ import NodeAgentCore
 final class ContainerStreams: StreamTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
+  /// Whether the container runs for one client, which must get all of its output.
+  private let isForClient: Bool
   private let folder: AttemptDirectory
   private let context: SupervisorContext
   let log: LogFile
@@ -24,6 +26,7 @@ final class ContainerStreams: StreamTarget {
 
   init(_ spec: ContainerSpec, attempt: Int, _ context: SupervisorContext) throws(Errno) {
     self.context = context
+    isForClient = spec.awaitsAttach
     console = spec.oci?.console ?? ContainerConsole()
     folder = AttemptDirectory(pod: context.folder, container: spec.name)
     log = try LogFile(
@@ -120,6 +123,8 @@ final class ContainerStreams: StreamTarget {
 
   // MARK: - The clients' side
 
+  var awaitsClient: Bool { isForClient && sessions.isEmpty }
+
   func attach(_ session: ClientSession) {
     sessions.append(session)
   }
@@ -132,11 +137,18 @@ final class ContainerStreams: StreamTarget {
     if endsInputOnce { endInput() } else { session.finish(.exited(code: 0)) }
   }
 
-  /// The container never waits for a client.
-  func congestionChanged(of session: ClientSession) {}
+  func congestionChanged(of session: ClientSession) {
+    guard isForClient else { return }
+    context.tolerating("read the output of container \(folder.container)") {
+      for output in outputs {
+        if sessions.contains(where: \.isCongested) { output.pause() } else { try output.resume() }
+      }
+    }
+  }
 
   func left(_ session: ClientSession) {
     sessions.removeAll { $0 === session }
+    congestionChanged(of: session)
     if endsInputOnce, session.request?.hasInput == true { endInput() }
   }
 

@@ -1,6 +1,7 @@
 import Base
 import Linux
 import NodeAgentCore
+import Objects
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
 /// takes it, and it keeps running when the client disconnects.
@@ -32,7 +33,9 @@ final class ExecProcess: StreamTarget {
       request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(theirs)
     try driver.run(request.command, wiring) { [self] outcome in
       switch outcome {
-      case .success(let launch): began(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? ours)
+      case .success(let launch):
+        began(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? ours)
+        if ContainerControl.Exec(request.command).isDetached { session?.finish(.exited(code: 0)) }
       case .failure(let failure): session?.finish(.failed(failure.message))
       }
     }

@@ -93,7 +93,15 @@ public struct ClusterZone: Sendable {
     guard let name = labels.popLast() else { return index.hasServices(in: namespace) ? [] : nil }
     // Compose files have names such as `my_db`, which no Service can have.
     let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing(bytes: "_", with: "-") : name
-    return names(of: ServiceName(namespace: namespace, name: label))?.records(at: labels, for: type)
+    if let found = names(of: ServiceName(namespace: namespace, name: label))?.records(
+      at: labels, for: type)
+    {
+      return found
+    }
+    // For their names with dots or a leading digit, such as `api.local`, it is `x-api--local`.
+    guard !labels.isEmpty || name.first?.isNumber == true else { return nil }
+    let encoded = "x-" + (labels + [name]).joined(separator: "--").replacing(bytes: "_", with: "-")
+    return names(of: ServiceName(namespace: namespace, name: encoded))?.records(at: [], for: type)
   }
 
   private func pointers(of address: IPAddress) -> [RecordData]? {

@@ -1,0 +1,66 @@
+import Base
+import JSON
+
+/// The operations of Docker that Kubernetes lacks, and that nodes provide for `keelson compose`.
+public enum ContainerControl {
+  /// A pod annotation whose value is a grace period in seconds. The node stops the containers, and
+  /// starts them again when the annotation is removed.
+  public static let stopAnnotation = "keelson.dev/stop"
+  /// A variable that lets `Exec` choose any user and send signals, unless `runAsNonRoot` is set.
+  public static let anyUserVariable = "KEELSON_EXEC_ANY_USER"
+  /// A variable that delays the container's program until a client attaches. The program then
+  /// writes only as fast as the client reads.
+  public static let awaitAttachVariable = "KEELSON_AWAIT_ATTACH"
+  /// A variable that makes the node report the image's `VOLUME` paths in the container's status.
+  /// With the value 2, it also reports the health check.
+  public static let inspectVariable = "KEELSON_REPORT_IMAGE_VOLUMES"
+
+  /// The name prefix of a hostPath volume whose devices the container may open. The permissions
+  /// follow, as in `keelson-device-rw-gpu`.
+  public static let deviceVolumePrefix = "keelson-device-"
+
+  public static func isDeviceAccess(_ text: String) -> Bool {
+    (1...3).contains(text.utf8.count) && text.utf8.allSatisfy("rwm".utf8.contains)
+  }
+
+  /// A command with options. It is sent as the command `keelson.dev/exec JSON COMMAND...`, which
+  /// fails on a node that does not know the options.
+  public struct Exec: Equatable, Sendable {
+    public var command: [String]
+    /// `USER[:GROUP]`, as names or numbers.
+    public var user: String?
+    public var directory: String?
+    /// Variables as `NAME=VALUE`.
+    public var environment: [String] = []
+    /// Whether the session ends as soon as the command has started.
+    public var isDetached = false
+    /// A signal to send to the container's main process, instead of running a command.
+    public var signal: String?
+
+    private static let program = "keelson.dev/exec"
+
+    /// Reads a plain command, or one that `words` has encoded.
+    public init(_ words: [String]) {
+      command = words
+      guard words.count > 1, words[0] == Self.program,
+        let json = try? JSONValue(parsing: Bytes(words[1]))
+      else { return }
+      command.removeFirst(2)
+      (user, directory, signal) = (
+        json["user"]?.string, json["directory"]?.string, json["signal"]?.string
+      )
+      environment = (json["environment"]?.array ?? []).compactMap(\.string)
+      isDetached = json["detached"] == true
+    }
+
+    public var words: [String] {
+      var json = JSONObject()
+      json["user"] = user.map(JSONValue.string)
+      json["directory"] = directory.map(JSONValue.string)
+      json["signal"] = signal.map(JSONValue.string)
+      if !environment.isEmpty { json["environment"] = .array(environment.map(JSONValue.string)) }
+      if isDetached { json["detached"] = true }
+      return json.isEmpty ? command : [Self.program, JSONValue.object(json).text()] + command
+    }
+  }
+}
