@@ -72,6 +72,17 @@ class Mishaps(shop.Case):
                 self.assertEqual(waits.wait(lab.DEADLINE_SECONDS), 1)
             self.await_pods(blue=2)
 
+    def test_an_aborted_version_is_retried_from_its_first_step(self):
+        self.start_canary()
+        self.assertIn("in progress", self.rollout("retry", check=False).stderr)
+        with self.traffic("blue", "green"):
+            self.rollout("abort")
+            self.await_pods(blue=2)
+            self.rollout("retry")
+            self.await_pause(50)
+            self.rollout("promote")
+            self.await_pods(green=2)
+
     def test_an_image_that_never_starts_is_taken_back(self):
         self.start("canary")
         self.patch(self.name, {"spec": {"progressDeadlineSeconds": 2}}, "deployments")

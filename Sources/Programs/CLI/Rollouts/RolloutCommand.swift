@@ -9,7 +9,9 @@ extension Command {
   static let rollout = Command(
     CommandTable(
       program: "keelson rollout", summary: "Manage blue-green and canary rollouts.",
-      rows: [rolloutStatus, rolloutPromote, rolloutAbort, rolloutUndo, rolloutController],
+      rows: [
+        rolloutStatus, rolloutPromote, rolloutAbort, rolloutRetry, rolloutUndo, rolloutController,
+      ],
       substitutes: [
         "history": "'kubectl rollout history'", "restart": "'kubectl rollout restart'",
         "pause": "'kubectl rollout pause'", "resume": "'kubectl rollout resume'",
@@ -50,6 +52,14 @@ extension Command {
     rolloutFlags("abort")
   } run: { flags, arguments in
     withRollout(flags, arguments) { session, _ in try await session.send(.abort) }
+  }
+
+  private static let rolloutRetry = Command(
+    "retry", summary: "Start a rolled-back version again from its first step."
+  ) {
+    rolloutFlags("retry")
+  } run: { flags, arguments in
+    withRollout(flags, arguments) { session, _ in try await session.send(.retry) }
   }
 
   private static let rolloutUndo = Command(

@@ -9,14 +9,15 @@ extension Progress {
     self.init(
       stable: stable, attempt: status["attempt"].flatMap(Attempt.init),
       previous: status["previousRS"]?.string, standbyEnd: status["standbyEnd"]?.time,
-      withdrawn: status["withdrawnRS"]?.string, failure: status["failure"]?.string)
+      withdrawn: status["withdrawnRS"]?.string, failure: status["failure"]?.string,
+      failed: status["failedRS"]?.string)
   }
 
   var json: JSONValue {
     [
       "stableRS": .string(stable), "attempt": attempt?.json ?? .null,
       "previousRS": .text(previous), "standbyEnd": .text(standbyEnd?.rfc3339Micro),
-      "withdrawnRS": .text(withdrawn), "failure": .text(failure),
+      "withdrawnRS": .text(withdrawn), "failure": .text(failure), "failedRS": .text(failed),
     ]
   }
 }

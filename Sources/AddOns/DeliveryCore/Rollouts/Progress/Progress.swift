@@ -22,6 +22,8 @@ struct Progress: Hashable {
   var withdrawn: String?
   /// The reason why the last attempt was taken back.
   var failure: String?
+  /// The version of that attempt, which `retry` starts again.
+  var failed: String?
 
   var wanted: String { attempt?.candidate ?? stable }
 
@@ -53,6 +55,7 @@ struct Progress: Hashable {
 
   /// Follows the Deployment's template, the gates and the clock.
   mutating func advance(_ workload: RolloutTarget, now: WallTime) {
+    if let version = failed, workload[version] == nil { failed = nil }
     if let end = standbyEnd, end <= now { standbyEnd = nil }
     if let target = workload.target, target != withdrawn {
       withdrawn = nil
@@ -74,6 +77,10 @@ struct Progress: Hashable {
       failure = nil
     case .promoteFully: attempt?.skipToEnd()
     case .abort: takeBack(because: "the rollout was aborted", in: workload)
+    case .retry:
+      guard attempt == nil, let version = failed else { return }
+      turn(to: version, in: workload, now: now)
+      if wanted != stable { withdrawn = stable }
     case .undo:
       guard let goal = attempt == nil ? previous : stable, workload[goal] != nil else { return }
       let left = wanted
@@ -84,7 +91,7 @@ struct Progress: Hashable {
   }
 
   private mutating func turn(to version: String, in workload: RolloutTarget, now: WallTime) {
-    (attempt, failure) = (nil, nil)
+    (attempt, failure, failed) = (nil, nil, nil)
     guard version != stable, case .success(let strategy) = workload.strategy else { return }
     attempt = Attempt(candidate: version, strategy: strategy, startTime: now)
     // The way back has to be quick, and a stable version that serves nobody needs no protection.
@@ -94,7 +101,7 @@ struct Progress: Hashable {
 
   private mutating func takeBack(because reason: String, in workload: RolloutTarget) {
     guard let candidate = attempt.take()?.candidate else { return }
-    withdrawn = candidate
+    (withdrawn, failed) = (candidate, candidate)
     failure = "\(workload.name(of: candidate)) was rolled back: \(reason)"
   }
 }

@@ -7,11 +7,14 @@ public enum RolloutRequest: String, Sendable {
   case promoteFully
   case abort
   case undo
+  /// Starts the version that was rolled back again, from the first step.
+  case retry
 
   /// Returns the reason why the request would have no effect on this Rollout, or nil.
   public func objection(to rollout: JSONValue) -> String? {
     let progress = rollout["status"].flatMap(Progress.init(status:))
     if let attempt = progress?.attempt {
+      if self == .retry { return "a rollout is in progress" }
       guard self == .promote, !attempt.isAtPause else { return nil }
       return "the rollout is not at a pause step; use --full to skip all remaining steps and gates"
     }
@@ -21,6 +24,8 @@ public enum RolloutRequest: String, Sendable {
     case .abort:
       return
         "no rollout is in progress; to return to the previous version, run 'keelson rollout undo'"
+    case .retry:
+      return progress?.failed == nil ? "no rolled-back version is available to retry" : nil
     case .undo:
       guard progress?.previous == nil else { return nil }
       return "no previous version is recorded; apply the manifest of the version that you want"
