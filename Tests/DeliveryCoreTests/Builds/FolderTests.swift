@@ -28,11 +28,9 @@ import Testing
     "FROM a\nARG P=80\nENV A=1 PORT=\"$P\"\nEXPOSE ${PORT}", "FROM a\nENV P 80\nEXPOSE $P",
     "FROM a\nEXPOSE ${P:-80}", "FROM a\nARG GIVEN=1\nEXPOSE $GIVEN",
   ])
-  func `the last stage's port is found`(text: String) {
-    var recipe = BuildRecipe(repository: "web")
-    recipe.arguments = ["GIVEN": "80"]
-    #expect(Dockerfile.exposedPort(in: text, recipe: recipe) == 80)
-    #expect(Dockerfile.exposedPort(in: text + "\nFROM scratch", recipe: recipe) == nil)
+  func `the last stage's port is found`(text: String) throws {
+    #expect(try planLastStage(of: text).port == 80)
+    #expect(try planLastStage(of: text + "\nFROM scratch").port == nil)
   }
 
   @Test func `no text traps a reader`() {
@@ -41,7 +39,7 @@ import Testing
     for _ in 0..<2000 {
       let text = (0..<12).map { _ in pieces[Int(random.next() % UInt64(pieces.count))] }.joined()
       _ = try? IgnoreRules(text).ignores(text)
-      #expect(Dockerfile.exposedPort(in: text, recipe: BuildRecipe(repository: "web")) == nil)
+      #expect((try? planLastStage(of: text))?.port == nil)
     }
   }
 }

@@ -19,7 +19,7 @@ struct PipelineWorld {
   init(_ changes: JSONValue = [:]) {
     workloads = changes.at("deploy", "kind") == "Rollout" ? .rollouts.optional : .deployments
     for collection in collections { cache.apply(.listed([]), to: collection) }
-    let toolbox = Toolbox(image: "tools", nodes: ["n1"], mirror: nil)
+    let toolbox = Toolbox(image: "tools", nodes: ["n1"], mirror: nil, program: "keelson")
     cache.apply(.changed(toolbox.configMap), to: .toolboxes)
     let spec: JSONValue = [
       "source": ["url": "git://forge/web", "pollSeconds": 1], "deploy": ["name": "web"],

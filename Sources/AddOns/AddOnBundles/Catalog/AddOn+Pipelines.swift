@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   public static let pipelines = AddOn(
-    name: "pipelines", version: 1,
+    name: "pipelines", version: 2,
     summary: "CI/CD pipelines that build, test and deploy Git commits",
     settings: [
       AddOnSetting(
@@ -60,7 +60,8 @@ private struct PipelinesBundle {
   private var toolbox: Toolbox {
     let mirror = context["mirror"]
     return Toolbox(
-      image: context.image.name, nodes: context.nodes, mirror: mirror == "none" ? nil : mirror)
+      image: context.image.name, nodes: context.nodes, mirror: mirror == "none" ? nil : mirror,
+      program: context.image.keelson)
   }
 
   private var gateway: [JSONValue] {
@@ -86,7 +87,9 @@ private struct PipelinesBundle {
       RBAC.rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
       RBAC.rule("apps", ["deployments"], ["list", "watch", "patch"]),
       RBAC.rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
-      RBAC.rule("", ["pods"], ["list", "watch"]), RBAC.rule("", ["events"], ["create"]),
+      RBAC.rule("", ["persistentvolumeclaims"], ["list", "watch", "create"]),
+      RBAC.rule("", ["pods", "namespaces", "serviceaccounts"], ["list", "watch"]),
+      RBAC.rule("", ["events"], ["create"]),
       RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
     ]
     let secret = AddOn.registrySecret

@@ -18,6 +18,7 @@ enum PipelineKinds: SchemaParts {
   private static let pipeline = object(
     [
       "source": source, "build": build, "tests": tests, "deploy": deploy, "notify": notify,
+      "testNamespace": name(length: 63),
       "timeoutSeconds": number(1...86_400, default: 1800),
       "historyLimit": number(1...100, default: 10),
     ], required: ["source"])
@@ -31,7 +32,8 @@ enum PipelineKinds: SchemaParts {
     ], required: ["url"])
 
   private static let build = object([
-    "context": text, "dockerfile": text, "target": text, "args": map(of: text),
+    "context": text, "dockerfile": text, "target": text, "args": map(of: text), "secretName": text,
+    "noCache": truth,
     "resources": openObject(),
   ])
 

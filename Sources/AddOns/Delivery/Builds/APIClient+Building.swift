@@ -9,39 +9,39 @@ import Linux
 public struct BuildFailure: Error, CustomStringConvertible {
   public let description: String
 
-  init(_ description: String) {
+  public init(_ description: String) {
     self.description = description
   }
 }
 
 extension APIClient {
-  /// Builds a folder of this machine in a Job of the namespace, and returns the image's reference
-  /// by digest. `progress` gets each line of the build's log.
+  /// Builds a local directory in a Job of the namespace.
+  /// `progress` gets each line of the build's log.
   ///
   /// The build may take an hour. The caller needs the rights of the role `edit` in the namespace.
   public func buildImage(
-    _ recipe: BuildRecipe, from folder: String, in namespace: String, progress: (String) -> Void
-  ) async throws -> String {
+    _ recipe: BuildRecipe, from context: BuildContext, in namespace: String,
+    progress: (String) -> Void
+  ) async throws -> BuildResult {
     _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(recipe.repository)")
-    let context = try BuildContext(folder: folder, dockerfile: recipe.dockerfile)
-    let job = try await startBuild(of: recipe, in: namespace)
+    let job = try await startBuild(of: recipe, in: namespace, progress: progress)
     let run: StepRun?
     do {
       run = try await followStep(job, tell: progress) { pod, container in
         guard container == "receive" else { return }
         progress("sending \(context.summary)")
-        try await attach(to: container, ofPod: pod, sending: context.parts)
+        try await attach(to: container, ofPod: pod, sending: context.archive)
       }
     } catch {
       try await perform(.delete(job))
       throw error
     }
     try await perform(.delete(job))
-    if let image = run?.result(of: "build") { return image }
+    if let message = run?.result(of: "build") { return BuildResult(message) }
     guard case .failed(let reason, _) = run?.outcome else {
       throw BuildFailure("\(job) was deleted before the build completed")
     }
-    throw BuildFailure("failed to build \(folder): \(reason)")
+    throw BuildFailure("failed to build \(context.folder): \(reason)")
   }
 
   /// Reads the toolbox, and throws if the add-on `pipelines` is not enabled.
@@ -57,15 +57,28 @@ extension APIClient {
         + "on a control plane host, run: keelson addon enable pipelines")
   }
 
-  private func startBuild(of recipe: BuildRecipe, in namespace: String) async throws
+  private func startBuild(of recipe: BuildRecipe, in namespace: String, progress: (String) -> Void)
+    async throws
     -> ObjectAddress
   {
     let toolbox = try await toolbox()
     var sent = recipe
-    sent.dockerfile = "/work/" + BuildContext.dockerfileName
+    sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
       "build", containers: [toolbox.receiver, toolbox.builder(of: sent, namespace: namespace)])
     step.timeoutSeconds = 3600
+    let account = try await get(
+      ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: "default").path)
+    step.pullSecrets =
+      account?.at("imagePullSecrets").elements.compactMap { $0["name"]?.string } ?? []
+    do {
+      let claim = toolbox.cacheClaim(in: namespace)
+      let found = try await get(claim.path)
+      if found == nil { try await perform(toolbox.creatingCache(in: namespace)) }
+      if found?.isBeingDeleted != true { step.cacheClaim = claim.name }
+    } catch {
+      progress("building without a cache: \(error)")
+    }
     let name = "build-" + String(Machine.randomWord() >> 24, radix: 36)
     let job = ObjectAddress("batch/v1", "Job", namespace: namespace, name: name)
     // The Job goes by itself if this process is killed.

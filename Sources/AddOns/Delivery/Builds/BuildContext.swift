@@ -5,37 +5,72 @@ import KubeClient
 import Linux
 
 /// The files of a folder that a build needs, as a tar whose parts are read when they are sent.
-struct BuildContext {
-  private(set) var parts: [APIClient.InputPart] = []
-  private let folder: String
+public struct BuildContext {
+  private var parts: [APIClient.InputPart] = []
+  let folder: String
+  private let dockerfile: Bytes
   private let rules: IgnoreRules
   private var fileCount = 0
   private var sizeBytes: UInt64 = 0
 
-  static let dockerfileName = "Dockerfile"
+  static let uploadedDockerfile = "/work/Dockerfile"
   private static let partBytes: UInt64 = 256 << 10
   private static let gibibytesMax: UInt64 = 8
   private static let filesMax = 500_000
 
-  init(folder: String, dockerfile: String) throws {
-    let dockerfile = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(folder)/\(dockerfile)"
-    let status = try reading(dockerfile) { try Files.status($0) }
-    let ignoreFiles = [
-      dockerfile + ".dockerignore", folder + "/.containerignore", folder + "/.dockerignore",
-    ]
+  /// `inline` is the text of a Dockerfile that is used instead of the file.
+  public init(folder: String, dockerfile: String, inline: String? = nil) throws {
+    let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(folder)/\(dockerfile)"
     self.folder = folder
-    rules =
-      try ignoreFiles.first(where: Files.exists).map { path in
-        try reading(path) { try IgnoreRules(Files.read($0).text) }
-      } ?? IgnoreRules("")
+    self.dockerfile = try inline.map { Bytes($0) } ?? reading(path) { try Files.read($0) }
+    _ = try Dockerfile(self.dockerfile.text)
+    rules = try Self.rules(in: folder, dockerfile: path)
+    add(TarWriter.folder(TarPath("secrets"), mode: 0o700))
     add(TarWriter.folder(TarPath("source"), mode: 0o755))
     try addContents(of: "")
-    // The Dockerfile comes last, so that nothing is built of an upload that was cut short.
-    try add(file: dockerfile, status, as: TarPath(Self.dockerfileName))
-    add(TarWriter.ending)
   }
 
-  var summary: String { "\(fileCount - 1) files, \((sizeBytes + 1023) / 1024) KiB" }
+  static func rules(in folder: String, dockerfile: String) throws -> IgnoreRules {
+    let files = [
+      dockerfile + ".dockerignore", folder + "/.containerignore", folder + "/.dockerignore",
+    ]
+    return try files.first(where: Files.exists).map { path in
+      try reading(path) { try IgnoreRules(Files.read($0).text) }
+    } ?? IgnoreRules("")
+  }
+
+  public mutating func addSecret(_ id: String, file: String) throws {
+    try addSecret(id, reading(file) { try Files.read($0) })
+  }
+
+  public mutating func addSecret(_ id: String, variable: String, in environment: [String: String])
+    throws
+  {
+    guard let value = environment[variable] else {
+      throw BuildFailure("the variable \(variable) for the secret \(id) is not set")
+    }
+    try addSecret(id, Bytes(value))
+  }
+
+  private mutating func addSecret(_ id: String, _ content: Bytes) throws {
+    guard BuildRecipe.isSecretID(id) else {
+      throw BuildFailure("the secret ID \"\(id)\" must consist of letters, digits and -_.")
+    }
+    add(Self.entry("secrets/" + id, content))
+  }
+
+  /// The whole archive. The Dockerfile comes last, so that an incomplete upload is not built.
+  var archive: [APIClient.InputPart] {
+    let ending = Bytes(joining: [Self.entry("Dockerfile", dockerfile), TarWriter.ending])
+    return parts + [{ ending }]
+  }
+
+  private static func entry(_ name: String, _ content: Bytes) -> Bytes {
+    let frame = TarWriter.file(TarPath(name), sizeBytes: Int64(content.count), mode: 0o600)
+    return Bytes(joining: [frame.header, content, frame.padding])
+  }
+
+  var summary: String { "\(fileCount) files, \((sizeBytes + 1023) / 1024) KiB" }
 
   /// `prefix` is empty, or a subfolder's relative path with a slash at its end.
   private mutating func addContents(of prefix: String) throws {

@@ -11,14 +11,25 @@ public struct BuildRecipe: Hashable, Sendable {
   public var arguments: [String: String] = [:]
   /// The build ends with this stage of the Dockerfile, or else with its last.
   public var target: String?
+  public var ignoresCache = false
 
   public init(repository: String) {
     self.repository = repository
   }
 
-  /// These flags of `buildah build` carry the recipe out.
-  var flags: [String] {
-    arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
-      + (target.map { ["--target=\($0)"] } ?? [])
+  /// Returns whether a text can name a build secret. These are the valid keys of a Secret.
+  public static func isSecretID(_ text: String) -> Bool {
+    text.contains { $0 != "." }
+      && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
   }
+
+  /// Returns the flags of `keelson builder`.
+  func flags(namespace: String) -> [String] {
+    [
+      "--repository=\(namespace)/\(repository)", "--tag=\(tag)", "--file=\(dockerfile)",
+      "--target=\(target ?? "")", "--no-cache=\(ignoresCache)",
+    ]
+      + arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
+  }
+
 }

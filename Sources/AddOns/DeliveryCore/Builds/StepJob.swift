@@ -9,11 +9,17 @@ public struct StepJob: Sendable {
   public var timeoutSeconds: Int64?
   /// This Secret is the volume `git`.
   public var gitSecret: String?
+  /// The Secret whose keys are build secrets.
+  var buildSecret: String?
+  /// The Secrets with credentials and CA certificates for base images.
+  public var pullSecrets: [String] = []
+  /// The claim for the volume `layers`. Without one, nothing is cached.
+  public var cacheClaim: String?
   /// The Job and its pod get these labels too.
   public var labels: JSONValue = [:]
 
   /// A container sees a volume only if it asks for it, and then as the folder `/NAME`.
-  public enum Volume: String, Sendable {
+  public enum Volume: String, CaseIterable, Sendable {
     /// The source lies in `/work/source`.
     case work
     /// Buildah keeps its layers here.
@@ -22,6 +28,8 @@ public struct StepJob: Sendable {
     case registry
     /// It has the credentials for the git repository.
     case git
+    /// The files of `buildSecret` and of `pullSecrets`.
+    case secrets, logins
 
     public var mount: JSONValue {
       ["name": .string(rawValue), "mountPath": .string("/" + rawValue)]
@@ -76,14 +84,29 @@ public struct StepJob: Sendable {
 
   private var volumes: [JSONValue] {
     let mounts = containers.flatMap { $0.at("volumeMounts").elements }
-    return [Volume.work, .layers, .registry, .git].filter { mounts.contains($0.mount) }.map {
+    return Volume.allCases.filter { mounts.contains($0.mount) }.map {
       source(of: $0).merging(["name": .string($0.rawValue)])
     }
   }
 
   private func source(of volume: Volume) -> JSONValue {
     switch volume {
-    case .work, .layers: return ["emptyDir": [:]]
+    case .work: return ["emptyDir": [:]]
+    case .layers:
+      return cacheClaim.map { ["persistentVolumeClaim": ["claimName": .string($0)]] } ?? [
+        "emptyDir": [:]
+      ]
+    case .secrets:
+      return buildSecret.map { ["secret": ["secretName": .string($0)]] } ?? ["emptyDir": [:]]
+    case .logins:
+      let sources = pullSecrets.enumerated().map { index, name -> JSONValue in
+        let items: JSONValue = [
+          ["key": ".dockerconfigjson", "path": .string("\(index).json")],
+          ["key": "ca.crt", "path": .string("\(index).crt")],
+        ]
+        return ["secret": ["name": .string(name), "optional": true, "items": items]]
+      }
+      return sources.isEmpty ? ["emptyDir": [:]] : ["projected": ["sources": .array(sources)]]
     case .git:
       guard let gitSecret else { return ["emptyDir": [:]] }
       // ssh refuses a key that others can read.

@@ -29,18 +29,18 @@ extension Toolbox {
   }
 
   /// Makes the container `build`, which builds a folder of the source and pushes the image. Its
-  /// result is the image's reference by digest.
+  /// result is a `BuildResult`.
   public func builder(of recipe: BuildRecipe, folder: String = ".", namespace: String) -> JSONValue
   {
     let variables = [
-      "FOLDER": "\(StepJob.sourceFolder)/\(folder)", "DOCKERFILE": recipe.dockerfile,
-      "REPOSITORY": "\(namespace)/\(recipe.repository)", "TAG": recipe.tag,
-      "REGISTRIES": registries,
+      "KEELSON": program ?? "", "REGISTRIES": registries,
     ]
+    let flags = recipe.flags(namespace: namespace) + ["--context=\(StepJob.sourceFolder)/\(folder)"]
     let builder = container(
-      "build", script: Self.buildScript, variables: variables, volumes: [.work, .layers, .registry])
+      "build", script: Self.buildScript, variables: variables,
+      volumes: [.work, .layers, .registry, .secrets, .logins])
     return builder.merging([
-      "args": .array(recipe.flags.map(JSONValue.verbatim)),
+      "args": .array(flags.map(JSONValue.verbatim)),
       // With these, buildah maps the pod's users into a user namespace, and enters the image.
       "securityContext": [
         "capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]],
@@ -67,31 +67,22 @@ extension Toolbox {
       """
   }
 
-  /// The token is read anew for the push, since a long build outlasts it. Docker's format keeps
-  /// `SHELL` and `ONBUILD`, which OCI's lacks. On a base without a history, buildah would write one
-  /// that is too short, and nothing could be built on the result.
+  /// The builder runs in a nested user namespace, where it can mount and read all layers.
+  /// `buildah unshare` does not work for root.
   private static let buildScript = #"""
-    cd "$FOLDER"
-    [ -f "$DOCKERFILE" ] || { echo "there is no $DOCKERFILE in $PWD"; exit 1; }
-    adapted=$(awk '\#(Dockerfile.adaptation)' "$DOCKERFILE")
-    printf '%s\n' "$adapted" >"$DOCKERFILE"
-    etc=/etc/containers
-    mkdir -p $etc/certs.d/\#(gateway) /var/tmp
-    ln -s /registry/ca.crt $etc/certs.d/\#(gateway)/
-    echo "$REGISTRIES" >$etc/registries.conf
-    echo '{"default": [{"type": "insecureAcceptAnything"}]}' >$etc/policy.json
+    [ "$KEELSON" ] || { echo "\#(outdated)"; exit 1; }
+    mkdir -p /etc/containers /tmp/certificates /var/tmp
+    for file in /registry/ca.crt /logins/*.crt; do
+      if [ -e "$file" ]; then ln -s "$file" /tmp/certificates/; fi
+    done
+    echo "$REGISTRIES" >/etc/containers/registries.conf
+    echo '{"default": [{"type": "insecureAcceptAnything"}]}' >/etc/containers/policy.json
     echo root:1:65535 | tee /etc/subuid >/etc/subgid
-    export REGISTRY_AUTH_FILE=$etc/auth.json
-
-    run_buildah() {
-      login=$(printf 'pod:%s' "$(cat /registry/token)" | base64 -w 0)
-      printf '{"auths": {"\#(gateway)": {"auth": "%s"}}}' "$login" >$REGISTRY_AUTH_FILE
-      buildah --root /layers --storage-driver vfs "$@" 2>&1
-    }
-    run_buildah build --isolation chroot --format docker --omit-history \
-      --file "$DOCKERFILE" --tag built "$@" .
-    run_buildah push --quiet --retry 10 --digestfile /tmp/digest \
-      built "\#(gateway)/$REPOSITORY:$TAG"
-    printf %s "\#(ClusterRegistry.name)/$REPOSITORY@$(cat /tmp/digest)" >$RESULT
+    mkfifo /tmp/created
+    unshare -U sh -c ': >/tmp/created; exec sleep inf' &
+    cat /tmp/created
+    echo 0 0 65536 | tee /proc/$!/uid_map >/proc/$!/gid_map
+    export _CONTAINERS_USERNS_CONFIGURED=done
+    exec nsenter -U -t $! unshare -m "$KEELSON" builder "$@"
     """#
 }

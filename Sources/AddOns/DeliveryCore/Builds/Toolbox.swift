@@ -1,6 +1,7 @@
 import Base
 public import JSON
 public import KubeClientCore
+import Objects
 
 /// The image with git, buildah and curl, and the facts that Jobs need to run it.
 ///
@@ -11,6 +12,11 @@ public struct Toolbox: Hashable, Sendable {
   let nodes: [String]
   /// Builds pull Docker Hub's images from this URL instead.
   let mirror: String?
+  /// The name of Keelson's program in the image; nil if an earlier release has made the image.
+  public let program: String?
+
+  public static let outdated =
+    "the pipelines add-on is out of date; run: keelson addon enable pipelines"
 
   public static let namespace = "keelson-pipelines"
   public static let address = ObjectAddress(
@@ -20,7 +26,8 @@ public struct Toolbox: Hashable, Sendable {
   /// All Jobs and pods that run the toolbox have this label. Its value names their step.
   public static let label = "keelson.dev/pipeline-step"
 
-  public init(image: String, nodes: [String], mirror: String?) {
+  public init(image: String, nodes: [String], mirror: String?, program: String?) {
+    self.program = program
     self.image = image
     self.nodes = nodes
     self.mirror = mirror
@@ -32,14 +39,37 @@ public struct Toolbox: Hashable, Sendable {
     guard data["format"] == "1", let image = data["image"]?.string,
       let nodes = data["nodes"]?.string?.split(byte: ",")
     else { return nil }
-    self.init(image: image, nodes: nodes.map(String.init), mirror: data["mirror"]?.string)
+    self.init(
+      image: image, nodes: nodes.map(String.init), mirror: data["mirror"]?.string,
+      program: data["program"]?.string)
+  }
+
+  /// Returns the claim for a namespace's build cache. It cannot follow the add-on to another host.
+  public func cacheClaim(in namespace: String) -> ObjectAddress {
+    let host = String(CRC32C.checksum(Bytes(nodes.first ?? "")), radix: 16)
+    return ObjectAddress(
+      "v1", "PersistentVolumeClaim", namespace: namespace, name: "build-cache-\(host)")
+  }
+
+  public func creatingCache(in namespace: String) -> APIWrite {
+    .create(
+      cacheClaim(in: namespace),
+      [
+        "metadata": [
+          "labels": [Self.label: "cache"], "annotations": [VolumeOrder.unlimitedAnnotation: "true"],
+        ],
+        "spec": [
+          "storageClassName": "local-path", "accessModes": ["ReadWriteOnce"],
+          "resources": ["requests": ["storage": "20Gi"]],
+        ],
+      ])
   }
 
   public var configMap: JSONValue {
     Self.address.object([
       "data": [
         "format": "1", "image": .string(image), "nodes": .string(nodes.joined(separator: ",")),
-        "mirror": .text(mirror),
+        "mirror": .text(mirror), "program": .text(program),
       ]
     ])
   }

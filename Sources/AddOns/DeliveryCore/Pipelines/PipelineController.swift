@@ -9,7 +9,7 @@ public import ReconcilerKit
 public struct PipelineController: Controller, Sendable {
   public let collections: [FollowedCollection] = [
     Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,
-    .rollouts.optional,
+    .rollouts.optional, .caches, .accounts, .namespaces,
   ]
   /// The reasons why the API rejected the last plans, by their objects' paths.
   private var refusals: [WorkKey: [String: String]] = [:]
@@ -29,7 +29,8 @@ public struct PipelineController: Controller, Sendable {
     if key.kind == .configMap {
       return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
     }
-    return cache.view.objects(pipelines, in: key.namespace).map { .key($0.key) }
+    let namespaces = [key.namespace, cache.tester(in: key.namespace)].compactMap(\.self)
+    return namespaces.flatMap { cache.view.objects(pipelines, in: $0) }.map { .key($0.key) }
       + (key.kind == releases ? [.object(key)] : [])
   }
 
@@ -81,6 +82,9 @@ public struct PipelineController: Controller, Sendable {
       step.plans[subject] =
         ReleasePlan(release, turn: queue.turn(at: index), refusal: refusals[subject], in: view)
         .writes
+    }
+    if view.cacheClaim == nil {
+      step.plans["cache"] = [view.toolbox.creatingCache(in: pipeline.namespace)]
     }
     let plan = PipelinePlan(view, releases: releases, refusal: refusals[pipeline.address.path])
     step.plans[pipeline.address.path] = plan.writes

@@ -17,10 +17,25 @@ struct PipelineView {
   }
 
   /// Returns nil while there is no such Job.
-  func run(ofJob name: String) -> StepRun? {
-    object(of: .jobs, named: name).map {
-      StepRun(job: $0, pods: cache.objects(of: .pods, in: pipeline.namespace))
+  func run(ofJob name: String, in namespace: String? = nil) -> StepRun? {
+    cache.object(of: .jobs, named: name, in: namespace ?? pipeline.namespace).map {
+      StepRun(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))
     }
+  }
+
+  var cacheClaim: JSONValue? {
+    object(of: .caches, named: toolbox.cacheClaim(in: pipeline.namespace).name)
+  }
+
+  func buildJob(_ release: Release) -> StepJob {
+    var job = jobs.build(release)
+    job.cacheClaim = cacheClaim.flatMap { $0.isBeingDeleted ? nil : $0.name }
+    job.buildSecret = pipeline.spec.at("build", "secretName").string
+    job.pullSecrets =
+      object(of: .accounts, named: "default")?.at("imagePullSecrets").elements.compactMap {
+        $0["name"]?.string
+      } ?? []
+    return job
   }
 
   func create(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
@@ -38,5 +53,16 @@ struct PipelineView {
 extension FollowedCollection {
   static let toolboxes = Self("v1", "ConfigMap", namespace: Toolbox.namespace)
   static let jobs = Self("batch/v1", "Job", label: Toolbox.label)
+  // The add-on has no access to these until it is enabled again after an upgrade.
+  static let caches = Self("v1", "PersistentVolumeClaim", label: Toolbox.label).optional
+  static let accounts = Self("v1", "ServiceAccount").optional
+  static let namespaces = Self("v1", "Namespace").optional
   static let pods = Self("v1", "Pod", label: Toolbox.label)
+}
+
+extension ObjectCache {
+  /// Returns the namespace whose pipelines may run their tests in this one.
+  func tester(in namespace: String) -> String? {
+    object(of: .namespaces, named: namespace)?.annotation(Pipeline.testsAnnotation)
+  }
 }

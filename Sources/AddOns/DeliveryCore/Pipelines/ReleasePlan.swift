@@ -64,7 +64,7 @@ struct ReleasePlan {
   private mutating func work(on stage: Pipeline.Stage, record: inout StageRecord) -> StepOutcome {
     let job: StepJob
     switch stage {
-    case .build: job = view.jobs.build(release)
+    case .build: job = view.buildJob(release)
     case .test(let test): job = view.jobs.test(test, of: release)
     case .deliver: job = view.jobs.deliver(release)
     case .approve:
@@ -76,15 +76,36 @@ struct ReleasePlan {
     }
     let name = release.object.jobName(for: stage.name)
     record.job = name
+    if case .test = stage, view.pipeline.testNamespace != view.pipeline.namespace {
+      record.job = "\(view.pipeline.testNamespace)/\(name)"
+      return run(test: job, named: name, in: view.pipeline.testNamespace)
+    }
     if stage == .build, let run = view.run(ofJob: name) {
       release.status.commit = run.result(of: "fetch").flatMap(Commit.init(log:))
-      release.status.image = run.result(of: "build")
+      release.status.image = run.result(of: "build").map { BuildResult($0).image }
     }
     return run(job, named: name)
   }
 
   private mutating func run(_ job: StepJob, named name: String) -> StepOutcome {
     view.run(ofJob: name)?.outcome ?? attempt(view.create(job, named: name, owner: release.object))
+  }
+
+  private mutating func run(test job: StepJob, named name: String, in namespace: String)
+    -> StepOutcome
+  {
+    // Otherwise the author of a pipeline could read the Secrets of any namespace.
+    guard view.cache.tester(in: namespace) == view.pipeline.namespace else {
+      return .failed(
+        reason: "the namespace \(namespace) must exist and have the annotation "
+          + "\(Pipeline.testsAnnotation)=\(view.pipeline.namespace)")
+    }
+    // An object cannot have an owner in another namespace, so the Job expires instead.
+    let fields = job.fields(with: view.toolbox).merging([
+      "spec": ["ttlSecondsAfterFinished": 86_400]
+    ])
+    return view.run(ofJob: name, in: namespace)?.outcome
+      ?? attempt(.create(FollowedCollection.jobs.address(of: name, in: namespace), fields))
   }
 
   private mutating func attempt(_ write: APIWrite) -> StepOutcome {

@@ -23,12 +23,14 @@ extension Command {
       help: "path of the Dockerfile, relative to the source directory "
         + "(default: Dockerfile, or else Containerfile)")
     flags.declare("target", .text, help: "Dockerfile stage to build (default: the last stage)")
-    flags.declare("build-arg", .repeated, help: "value of a Dockerfile ARG, as NAME=VALUE")
+    flags.declareBuildOptions()
+    flags.declare(
+      "secret", .repeated, help: "build secret, as id=NAME,src=FILE or id=NAME,env=VARIABLE")
     flags.declare(
       "env", letter: "e", .repeated, help: "environment variable for the container, as NAME=VALUE")
     flags.declare(
       "port", .text,
-      help: "port that the application listens on (default: from EXPOSE in the Dockerfile)")
+      help: "port that the application listens on (default: from the image's EXPOSE)")
     flags.declare(
       "host", .text,
       help: "expose the application with an Ingress for this host name (default: use a NodePort)")
@@ -45,7 +47,8 @@ extension Command {
         guard !folder.isEmpty else {
           throw BadFlag("specify the application's source directory, as in 'keelson app new ./web'")
         }
-        try await DockerfileApp(folder: folder, values: values, loop: loop).launch()
+        var application = try DockerfileApp(folder: folder, values: values, loop: loop)
+        try await application.launch()
         return 0
       }
     }

@@ -40,6 +40,7 @@ struct DockerfileApp {
     client = try values.apiClient(loop: loop)
     recipe = BuildRecipe(repository: name)
     recipe.dockerfile = dockerfile
+    recipe.ignoresCache = values.boolean("no-cache")
     recipe.target = values.givenText("target")
     recipe.arguments = try values.assignments("build-arg")
     application = Application(name: name, namespace: values.chosenNamespace(of: client))
@@ -47,36 +48,53 @@ struct DockerfileApp {
     application.variables = try values.assignments("env")
     application.host = values.givenText("host")
     application.port = try port()
-    guard application.host == nil || application.port != nil else {
-      throw BadFlag("--host requires --port, because \(dockerfile) does not expose a port")
-    }
   }
 
-  func launch() async throws {
+  mutating func launch() async throws {
     let steps = Steps()
     try await checkObjects()
-    if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
+    let context = try context()
+    try await values.enableBuilds(for: client, loop: loop)
+    let result = try await client.buildImage(recipe, from: context, in: application.namespace) {
+      say("  build | \($0)")
+    }
+    let image = result.image
+    steps.done("image", image)
+    application.port = application.port ?? result.port
+    guard application.host == nil || application.port != nil else {
+      throw BadFlag("--host requires --port, because the image does not expose a port")
+    }
+    if result.hasVolume {
       complain(
-        "warning: \(recipe.dockerfile) declares a VOLUME, but data in that volume "
+        "warning: the image declares a VOLUME, but data in that volume "
           + "is lost at every restart; for persistent storage, define the application in a "
           + "compose.yaml file (with `build: .`) and run this command again")
     }
-    try await values.enableBuilds(for: client, loop: loop)
-    let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {
-      say("  build | \($0)")
-    }
-    steps.done("image", image)
     for write in application.writes(image: image) { try await client.perform(write) }
     let isPaused = try await followRollout(of: image) != .succeeded
     steps.done(isPaused ? "paused" : "running", "\(application.deployment)")
     steps.done("route", try await route())
   }
 
-  private func port() throws -> UInt16? {
-    guard let given = values.givenText("port") else {
-      let text = try Files.read("\(folder)/\(recipe.dockerfile)").text
-      return Dockerfile.exposedPort(in: text, recipe: recipe)
+  private func context() throws -> BuildContext {
+    var context = try BuildContext(folder: folder, dockerfile: recipe.dockerfile)
+    for text in values.repeated("secret") {
+      let pairs = text.split(byte: ",").compactMap { $0.split(atFirst: "=") }
+      let options = Dictionary(pairs.map { (String($0), String($1)) }) { $1 }
+      guard let id = options["id"] else {
+        throw BadFlag("--secret: expected id=NAME,src=FILE or id=NAME,env=VARIABLE")
+      }
+      if let file = options["src"] ?? options["source"] {
+        try context.addSecret(id, file: file)
+      } else {
+        try context.addSecret(id, variable: options["env"] ?? id, in: environmentVariables())
+      }
     }
+    return context
+  }
+
+  private func port() throws -> UInt16? {
+    guard let given = values.givenText("port") else { return nil }
     guard let port = UInt16(given), port > 0 else {
       throw BadFlag("--port: must be between 1 and 65535")
     }
@@ -104,7 +122,9 @@ struct DockerfileApp {
         "\(address) already exists and was not created by 'keelson app new'",
         advice: "choose another --name")
     }
-    for write in application.writes(image: "unbuilt") {
+    var trial = application
+    if trial.host != nil { trial.port = trial.port ?? 80 }
+    for write in trial.writes(image: "unbuilt") {
       let answer = try await client.send(
         Bytes(write.method), write.path + "&dryRun=All", contentType: write.contentType,
         body: Bytes(write.body.text()))

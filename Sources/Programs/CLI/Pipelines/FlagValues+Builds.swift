@@ -3,6 +3,7 @@ import Base
 import Cluster
 import CommandKit
 import Delivery
+import DeliveryCore
 import EventLoop
 import KubeClient
 import KubeClientCore
@@ -30,7 +31,7 @@ extension FlagValues {
   /// of this host's cluster. Anybody else is told what to ask for.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
-      _ = try await client.toolbox()
+      guard try await client.toolbox().program != nil else { throw BuildFailure(Toolbox.outdated) }
     } catch let missing as BuildFailure {
       let folder = try ClusterDirectory(clusterPath(self))
       guard try kubeconfigPath() == folder.kubeconfig else { throw missing }

@@ -77,7 +77,9 @@ struct Releases {
       let status = release.status
       for stage in status.stages {
         if withLogs, let job = stage.job, told.insert(job).inserted {
-          let address = ObjectAddress("batch/v1", "Job", namespace: namespace, name: job)
+          let parts = job.split(byte: "/").map(String.init)
+          let (home, name) = parts.count == 2 ? (parts[0], parts[1]) : (namespace, job)
+          let address = ObjectAddress("batch/v1", "Job", namespace: home, name: name)
           try await client.followStep(address) { say("  \(stage.name) | \($0)") }
         }
         guard let duration = stage.duration else { continue }

@@ -39,6 +39,11 @@ public struct Pipeline: Sendable {
   var address: ObjectAddress { Self.collection.address(of: name, in: namespace) }
   var spec: JSONValue { object.at("spec") }
 
+  /// The annotation of a Namespace that names the namespace whose pipelines may run tests in it.
+  static let testsAnnotation = "keelson.dev/tests-of"
+
+  var testNamespace: String { spec["testNamespace"]?.string ?? namespace }
+
   var stages: [Stage] {
     let delivery = [.build] + spec.at("tests").elements.map(Stage.test) + [.deliver]
     guard !spec.at("deploy").isNull else { return delivery }
@@ -57,6 +62,7 @@ public struct Pipeline: Sendable {
     var recipe = BuildRecipe(repository: name)
     recipe.tag = "candidate"
     recipe.dockerfile = build["dockerfile"]?.string ?? recipe.dockerfile
+    recipe.ignoresCache = build["noCache"] == true
     recipe.target = build["target"]?.string
     for argument in build["args"]?.object?.members ?? [] {
       recipe.arguments[argument.name] = argument.value.string

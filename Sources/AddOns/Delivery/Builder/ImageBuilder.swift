@@ -1,0 +1,151 @@
+import Base
+public import DeliveryCore
+import ImageStoreCore
+import JSON
+import KubeClientCore
+import Linux
+
+/// The program of a build pod. It builds the stages that the target needs, and pushes the image.
+public final class ImageBuilder {
+  private let recipe: BuildRecipe
+  private let file: Dockerfile
+  private let context: SourceTree
+  private let cache: LayerCache
+  private let report: (String) -> Void
+  private var stages: [Int: (id: String, plan: StagePlan)] = [:]
+  private var started: Set<Int> = []
+  private var pulled: [[String?]: String] = [:]
+
+  private static let authFile = "/tmp/auth.json"
+
+  public init(_ recipe: BuildRecipe, directory: String, report: @escaping (String) -> Void) throws {
+    let path =
+      recipe.dockerfile.hasPrefix(bytes: "/")
+      ? recipe.dockerfile : "\(directory)/\(recipe.dockerfile)"
+    guard Files.exists(path) else {
+      throw BuildFailure("there is no \(recipe.dockerfile) in \(directory)")
+    }
+    (self.recipe, self.report, context) = (recipe, report, SourceTree(root: directory))
+    file = try Dockerfile(Files.read(path).text)
+    // The client has already filtered an upload.
+    if path != BuildContext.uploadedDockerfile {
+      try context.remove(ignoredBy: BuildContext.rules(in: directory, dockerfile: path))
+    }
+    cache = try LayerCache(
+      path: "/layers/" + recipe.repository.split(byte: "/").suffix(1).joined(), report: report)
+  }
+
+  public func run() throws -> BuildResult {
+    let result = Result { try buildAndPush() }
+    try cache.close()
+    return try result.get()
+  }
+
+  private func buildAndPush() throws -> BuildResult {
+    guard let target = recipe.target.map(file.stage(named:)) ?? file.lastStage else {
+      throw BuildFailure("the Dockerfile has no stage \(recipe.target ?? "")")
+    }
+    let (id, plan) = try stage(target)
+    let destination = "docker://\(Toolbox.gateway)/\(recipe.repository):\(recipe.tag)"
+    try Tool.run(
+      registryCommand("push") + [
+        "--retry=10", "--format=v2s2", "--digestfile=/tmp/digest", id, destination,
+      ])
+    let image = "\(ClusterRegistry.name)/\(recipe.repository)@\(try Files.read("/tmp/digest").text)"
+    return BuildResult(image: image, port: plan.port, hasVolume: plan.hasVolume)
+  }
+
+  private func stage(_ index: Int) throws -> (id: String, plan: StagePlan) {
+    if let built = stages[index] { return built }
+    guard started.insert(index).inserted else {
+      throw BuildFailure("the stages depend on each other")
+    }
+    var plan = try StagePlan(stage: index, of: file, arguments: recipe.arguments)
+    var id = try explaining("FROM \(plan.base)", line: plan.line) {
+      let parent = try file.stage(named: plan.base).flatMap { $0 < index ? try stage($0) : nil }
+      let base = try parent?.id ?? pull(plan.base, platform: plan.platform)
+      let details =
+        base == "scratch"
+        ? "{}" : try Tool.output(of: cache.buildah + ["inspect", "--type=image", base])
+      let configuration = try JSONValue(parsing: Bytes(details)).at("Docker", "config")
+      try plan.complete(on: configuration, parent: parent?.plan)
+      return try removingTriggers(from: base, configuration)
+    }
+    for step in plan.steps {
+      let runner = StepRunner(
+        step: step, parent: id, context: context, cache: cache, usesCache: !recipe.ignoresCache,
+        resolve: resolve, report: report)
+      id = try explaining(step.title, line: step.line, runner.run)
+    }
+    stages[index] = (id, plan)
+    return (id, plan)
+  }
+
+  private func resolve(_ name: String) throws -> String {
+    try file.stage(named: name).map(stage)?.id ?? pull(name, platform: nil)
+  }
+
+  /// Removes `VOLUME` and `ONBUILD` from a base image, because the plan applies them.
+  private func removingTriggers(from base: String, _ configuration: JSONValue) throws -> String {
+    guard
+      configuration["Volumes"]?.object?.isEmpty == false
+        || !configuration.at("OnBuild").elements.isEmpty
+    else { return base }
+    return try cache.image(for: [base]) {
+      // buildah runs no triggers for a container in the OCI format.
+      let container = try Tool.output(
+        of: cache.buildah + ["from", "--pull-never", "--format=oci", base])
+      try Tool.run(cache.buildah + ["config", "--volume=-", "--onbuild=", container])
+      return try Tool.output(
+        of: cache.buildah + [
+          "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
+          container,
+        ])
+    }.id
+  }
+
+  private func pull(_ name: String, platform: String?) throws -> String {
+    if let id = name == "scratch" ? name : pulled[[name, platform]] { return id }
+    report("FROM \(name)")
+    _ = try ImageReference(name)
+    let id = try Tool.output(
+      of: registryCommand("pull") + (platform.map { ["--platform=\($0)"] } ?? []) + [
+        "--policy=always", name,
+      ])
+    pulled[[name, platform]] = id
+    return id
+  }
+
+  /// Returns a buildah command with current credentials. A long build outlasts the pod's token.
+  private func registryCommand(_ verb: String) throws -> [String] {
+    var configuration: JSONValue = [:]
+    for name in try Files.exists("/logins") ? Files.list("/logins").sorted(by: >) : []
+    where name.hasSuffix(".json") {
+      configuration = configuration.merging([
+        "auths": try JSONValue(parsing: Files.read("/logins/\(name)"))["auths"] ?? [:]
+      ])
+    }
+    for entry in configuration["auths"]?.object?.members ?? [] where entry.value["auth"] == nil {
+      let login = ["username", "password"].map { entry.value[$0]?.string ?? "" }.joined(
+        separator: ":")
+      configuration = configuration.merging([
+        "auths": [entry.name: ["auth": .string(Base64.encode(Bytes(login)))]]
+      ])
+    }
+    let login = Base64.encode(Bytes("pod:" + (try Files.read("/registry/token").text)))
+    try Files.replace(
+      Self.authFile,
+      with: Bytes(
+        configuration.merging(["auths": [Toolbox.gateway: ["auth": .string(login)]]]).text()))
+    return cache.buildah + [
+      verb, "--quiet", "--authfile=\(Self.authFile)", "--cert-dir=/tmp/certificates",
+    ]
+  }
+
+  private func explaining(_ title: String, line: Int, _ body: () throws -> String) throws -> String
+  {
+    do { return try body() } catch {
+      throw error as? Dockerfile.Failure ?? Dockerfile.Failure(line: line, "\(title): \(error)")
+    }
+  }
+}

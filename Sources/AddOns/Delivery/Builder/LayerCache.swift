@@ -1,0 +1,76 @@
+import Base
+import Crypto
+import Linux
+
+/// The directory in which the builds of one image keep their layers. One build uses it at a time.
+///
+///     storage/     buildah's images
+///     steps/KEY    the ID of the image that a step has made
+///     tmp/         the directories of `--mount=type=cache`
+///     busy         exists while the files may be incomplete
+final class LayerCache {
+  private let path: String
+  private let lock: FileDescriptor
+  /// The command that runs buildah on this storage.
+  private(set) var buildah: [String] = []
+
+  private static let kibibytesMax = 10 << 20
+  /// Measuring reads every directory, so it is done only for one build in so many.
+  private static let measureInterval: UInt64 = 8
+
+  init(path: String, report: (String) -> Void) throws {
+    self.path = path
+    lock = try Files.open(path + ".lock", [.write, .create], mode: 0o600)
+    if try !lock.tryLock() {
+      report("waiting for another build of this image")
+      try lock.lock()
+    }
+    // After a crash or a restore from a backup, a layer may have lost the content of its files.
+    if try Files.exists(path + "/busy") || Files.exists(path) && isTooLarge() {
+      report("emptying the build cache")
+      try Files.replace(path + "/busy", with: Bytes())
+      for name in try Files.list(path) where name != "busy" {
+        try Files.removeTree("\(path)/\(name)")
+      }
+    }
+    for name in ["steps", "tmp", "probe/lower", "probe/upper", "probe/work"] {
+      try Files.makeFolders("\(path)/\(name)", mode: 0o755)
+    }
+    try Files.replace(path + "/busy", with: Bytes())
+    let probe =
+      #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
+    let driver = (try? Tool.shell(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
+    // The second variable keeps the record of which layers the registry already has.
+    buildah = [
+      "env", "TMPDIR=\(path)/tmp", "XDG_DATA_HOME=\(path)", "buildah", "--root=\(path)/storage",
+      "--storage-driver=\(driver)",
+    ]
+    try Files.makeFolders("/var/lib/containers")
+    try Files.makeLink("/var/lib/containers/cache", to: path)
+  }
+
+  private func isTooLarge() throws -> Bool {
+    guard Machine.randomWord().isMultiple(of: Self.measureInterval) else { return false }
+    return Int(try Tool.output(of: ["du", "-sk", path]).prefix(while: \.isNumber)) ?? 0
+      > Self.kibibytesMax
+  }
+
+  /// Returns the image that was made from these inputs before, or else makes it.
+  func image(for inputs: [String], isReusable: Bool = true, make: () throws -> String) throws -> (
+    id: String, isCached: Bool
+  ) {
+    let key = Digest.hash(Bytes((buildah + inputs).joined(separator: "\0")), .sha256)
+    let file = "\(path)/steps/\(Hex.encode(key))"
+    if isReusable, Files.exists(file) { return (try Files.read(file).text, true) }
+    let id = try make()
+    try Files.replace(file, with: Bytes(id))
+    return (id, false)
+  }
+
+  /// Makes the files durable, and marks them as complete.
+  func close() throws {
+    _ = try Tool.output(of: buildah + ["rm", "--all"])
+    try Files.syncFileSystem(of: path)
+    try Files.remove(path + "/busy")
+  }
+}

@@ -1,0 +1,158 @@
+import Base
+import DeliveryCore
+import Linux
+
+/// Runs one step as a Dockerfile of its own, unless the cache has its result.
+///
+/// buildah 1.28's own cache is not used: it misses changes of bind mounts and of `--chown`, and it
+/// needs a layer history, which many base images lack.
+struct StepRunner {
+  let step: BuildStep
+  let parent: String
+  let context: SourceTree
+  let cache: LayerCache
+  let usesCache: Bool
+  /// Returns the image ID of a stage or an image.
+  let resolve: (String) throws -> String
+  let report: (String) -> Void
+
+  private static let staging = "/work/staging"
+  /// A script that removes buildah's own messages. Its `--quiet` would also hide those of `RUN`.
+  private static let withoutProgress = #"""
+    "$@" 2>&1 | awk '
+      /^(STEP [0-9]+\/[0-9]+: |Copying (blob|config) sha256:|--> [0-9a-f]+$|[0-9a-f]{64}$)/ { next }
+      /^(COMMIT|Getting image source signatures|Writing manifest .*|Storing signatures)$/ { next }
+      { print; fflush() }'
+    """#
+
+  /// Returns the ID of the new image.
+  func run() throws -> String {
+    switch step.action {
+    case nil: try cached([]) { try build([]) }
+    case .run(let action): try run(action)
+    case .copy(let action): try copy(action)
+    }
+  }
+
+  private func run(_ action: BuildStep.Run) throws -> String {
+    var (run, inputs) = (action, [action.script ?? "", "\(action.isOffline)"])
+    var flags = run.arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
+    for (index, mount) in run.mounts.enumerated() {
+      if let from = mount["from"] {
+        run.mounts[index]["from"] = try resolve(from)
+      } else if mount["type"] == "bind" {
+        inputs.append(try context.digest(of: [mount["source"] ?? ""]))
+      } else if mount["type"] == "secret", let id = mount["id"], BuildRecipe.isSecretID(id),
+        let file = ["/work/secrets/\(id)", "/secrets/\(id)"].first(where: Files.exists)
+      {
+        flags.append("--secret=id=\(id),src=\(file)")
+      }
+    }
+    return try cached(run.instructions + flags + inputs) {
+      if let script = run.script {
+        try Files.replace("/work/script", with: Bytes(script), mode: 0o755)
+        flags.append("--volume=/work/script:\(BuildStep.Run.scriptPath):ro")
+      }
+      let isolation = ["unshare", "-n", "sh", "-ec", #"ip link set lo up; exec "$@""#, "sh"]
+      return try build(run.instructions, flags: flags, under: run.isOffline ? isolation : [])
+    }
+  }
+
+  private func copy(_ action: BuildStep.Copy) throws -> String {
+    var copy = action
+    copy.from = try copy.from.map(resolve)
+    try Files.removeTree(Self.staging)
+    try Files.makeFolder(Self.staging, mode: 0o755)
+    let settings =
+      [copy.instruction(copying: []), copy.mode ?? "", "\(copy.keepsParents)"] + copy.excludes
+    switch copy.source {
+    case .document(let written, let content):
+      let name = ContextPath.parts(of: written).last ?? "file"
+      try Files.replace("\(Self.staging)/\(name)", with: Bytes(content), mode: 0o644)
+      return try cached(settings + [name, content]) { try build(copy, staged: [name]) }
+    case .url(let url, let expected):
+      let name = ContextPath.parts(of: String(url.prefix { $0 != "?" && $0 != "#" })).last ?? "file"
+      // Without a checksum, only the content shows whether the cached layer is current.
+      let checksum = try expected ?? download(url, as: name)
+      return try cached(settings + [url, checksum]) {
+        let found = expected == nil ? checksum : try download(url, as: name)
+        guard found == checksum else {
+          throw BuildFailure("the download has the checksum \(found), not \(checksum)")
+        }
+        return try build(copy, staged: [name])
+      }
+    case .paths(let paths):
+      return try cached(settings + paths + [copy.from ?? context.digest(of: paths)]) {
+        try build(copy, paths: paths)
+      }
+    }
+  }
+
+  private func download(_ url: String, as name: String) throws -> String {
+    try Tool.run([
+      "curl", "-fsSLg", "--proto", "=http,https", "--output", "\(Self.staging)/\(name)", "--url",
+      url,
+    ])
+    try Files.setMode("\(Self.staging)/\(name)", 0o600)
+    return try SourceTree(root: Self.staging).checksum(of: name)
+  }
+
+  private func build(_ copy: BuildStep.Copy, paths: [String]) throws -> String {
+    guard let from = copy.from else {
+      if copy.needsSelection {
+        return try build(copy, staged: context.select(paths, for: copy, into: Self.staging))
+      }
+      // buildah fails for a wildcard without a match, which Docker uses for optional files.
+      let present = try paths.filter { try !context.matches($0).isEmpty }.map {
+        "./" + ContextPath.parts(of: $0).joined(separator: "/")
+      }
+      return try present.isEmpty
+        ? build(copy, staged: ["."]) : build([copy.instruction(copying: present)])
+    }
+    guard copy.needsSelection else { return try build([copy.instruction(copying: paths)]) }
+    // The selection becomes an image, because only a copy from an image keeps the files' owners.
+    let containers = try [from, "scratch"].map {
+      try Tool.output(of: cache.buildah + ["from", "--pull-never", $0])
+    }
+    let roots = try containers.map { try Tool.output(of: cache.buildah + ["mount", $0]) }
+    let selected = try SourceTree(root: roots[0]).select(paths, for: copy, into: roots[1])
+    if let mode = copy.symbolicMode { try Tool.run(["chmod", "-R", "--", mode, roots[1]]) }
+    var plain = copy
+    plain.from = try Tool.output(of: cache.buildah + ["commit", "--quiet", containers[1]])
+    return try build([plain.instruction(copying: selected)])
+  }
+
+  private func build(_ copy: BuildStep.Copy, staged paths: [String]) throws -> String {
+    if let mode = copy.symbolicMode { try Tool.run(["chmod", "-R", "--", mode, Self.staging]) }
+    return try build([copy.instruction(copying: paths)], in: Self.staging)
+  }
+
+  private func cached(_ inputs: [String], make: () throws -> String) throws -> String {
+    let (id, isCached) = try cache.image(
+      for: [parent] + step.settings + inputs, isReusable: usesCache
+    ) {
+      report("STEP \(step.title)")
+      return try make()
+    }
+    if isCached { report("CACHED \(step.title)") }
+    return id
+  }
+
+  /// Docker's format keeps `HEALTHCHECK`, `SHELL` and `ONBUILD`. On a base without a history,
+  /// buildah would write one that is too short, and nothing could be built on the result.
+  private func build(
+    _ instructions: [String], in directory: String? = nil, flags: [String] = [],
+    under prefix: [String] = []
+  ) throws -> String {
+    let lines = ["FROM \(parent)"] + step.settings + instructions
+    try Files.replace("/tmp/Dockerfile", with: Bytes(lines.joined(separator: "\n") + "\n"))
+    let fixed = [
+      "build", "--pull-never", "--isolation=chroot", "--format=docker", "--omit-history",
+      "--identity-label=false",
+      "--ignorefile=/dev/null", "--iidfile=/tmp/id", "--file=/tmp/Dockerfile",
+    ]
+    try Tool.shell(
+      Self.withoutProgress, prefix + cache.buildah + fixed + flags + [directory ?? context.root])
+    return try Files.read("/tmp/id").text.split(byte: ":").suffix(1).joined()
+  }
+}

@@ -1,0 +1,31 @@
+import Base
+import Linux
+
+/// Runs the programs of the toolbox in a build pod.
+enum Tool {
+  /// Runs a program whose output goes to the build's log.
+  static func run(_ words: [String]) throws { try run(words, output: 1) }
+
+  /// Runs a program and returns its output.
+  static func output(of words: [String]) throws -> String {
+    let file = try Files.open("/tmp/output", [.write, .create, .truncate], mode: 0o600)
+    try run(words, output: file.rawValue)
+    try file.close()
+    return String(try Files.read("/tmp/output").text.trimmed)
+  }
+
+  /// Runs a fixed shell script with these arguments.
+  static func shell(_ script: String, _ arguments: [String]) throws {
+    try run(["sh", "-euo", "pipefail", "-c", script, "sh"] + arguments)
+  }
+
+  private static func run(_ words: [String], output: Int32) throws {
+    guard let path = Process.find(words[0], path: Machine.environmentValue("PATH") ?? "") else {
+      throw BuildFailure("the toolbox does not contain \(words[0])")
+    }
+    var program = ProcessSpecification(path, Array(words.dropFirst()))
+    program.descriptors = [nil, output, 1]
+    let code = try Process.spawn(program).wait().shellCode
+    guard code == 0 else { throw BuildFailure("failed with exit code \(code)") }
+  }
+}

@@ -1,0 +1,28 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The termination message of a successful build.
+public struct BuildResult: Sendable {
+  /// The image's reference by digest.
+  public let image: String
+  public let port: UInt16?
+  public let hasVolume: Bool
+
+  public init(image: String, port: UInt16?, hasVolume: Bool) {
+    (self.image, self.port, self.hasVolume) = (image, port, hasVolume)
+  }
+
+  /// A Job of an earlier release reports only the image.
+  public init(_ message: String) {
+    let json = (try? JSONValue(parsing: Bytes(message))) ?? .null
+    self.init(
+      image: json["image"]?.string ?? message,
+      port: json["port"]?.int64.flatMap { UInt16(exactly: $0) }, hasVolume: json["volume"] == true)
+  }
+
+  public var message: String {
+    (["image": .string(image), "port": .whole(port), "volume": .bool(hasVolume)] as JSONValue)
+      .text()
+  }
+}

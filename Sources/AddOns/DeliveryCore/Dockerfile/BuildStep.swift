@@ -1,0 +1,79 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The part of a stage that makes one layer. Its variables are expanded.
+public struct BuildStep: Sendable {
+  public let line: Int
+  /// The instruction as written, for the log.
+  public let title: String
+  /// The instructions that only change the image's configuration, and that precede the action.
+  public let settings: [String]
+  public let action: Action?
+
+  public enum Action: Sendable {
+    case run(Run)
+    case copy(Copy)
+  }
+
+  public struct Run: Sendable {
+    public var command: [String]
+    /// The values of the `ARG`s.
+    public var arguments: [String: String] = [:]
+    /// The options of each `--mount`, with the names `type`, `source` and `target`.
+    public var mounts: [[String: String]] = []
+    public var isOffline = false
+    /// A script with its own interpreter, to be mounted at `scriptPath`.
+    public var script: String?
+
+    public static let scriptPath = "/dev/keelson-script"
+
+    public var instructions: [String] {
+      let flags = mounts.map { options in
+        let others = options.filter { $0.key != "type" }.sorted(by: <).map {
+          $1.isEmpty ? ",\($0)" : ",\($0)=\($1)"
+        }
+        return "--mount=type=\(options["type"] ?? "")\(others.joined()) "
+      }
+      return arguments.keys.sorted().map { "ARG \($0)" } + [
+        "RUN \(flags.joined())\(JSONValue.texts(command).text())"
+      ]
+    }
+  }
+
+  public struct Copy: Sendable {
+    public var source: Source
+    public var destination: String
+    /// The stage or image that has the paths; nil for the build context.
+    public var from: String?
+    public var owner: String?
+    public var mode: String?
+    public var excludes: [String] = []
+    public var keepsParents = false
+    public var unpacks = false
+
+    public enum Source: Sendable {
+      case paths([String])
+      case document(name: String, content: String)
+      case url(String, checksum: String?)
+    }
+
+    /// The mode, if it is written like `u+x`.
+    public var symbolicMode: String? { mode.flatMap { Int($0, radix: 8) == nil ? $0 : nil } }
+
+    /// Whether it has a flag that buildah 1.28 does not know.
+    public var needsSelection: Bool { keepsParents || !excludes.isEmpty || symbolicMode != nil }
+
+    public func instruction(copying paths: [String]) -> String {
+      let flags = [("from", from), ("chown", owner), ("chmod", symbolicMode == nil ? mode : nil)]
+        .compactMap { name, value in value.map { "--\(name)=\($0) " } }
+      return (unpacks ? "ADD " : "COPY ") + flags.joined()
+        + JSONValue.texts((paths + [destination]).map(\.dockerfileWord)).text()
+    }
+  }
+}
+
+extension String {
+  /// The text in quotes that keep buildah from expanding it again.
+  var dockerfileWord: String { "'" + replacing(bytes: "'", with: #"'"'"'"#) + "'" }
+}

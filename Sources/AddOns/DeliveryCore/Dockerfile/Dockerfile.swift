@@ -1,0 +1,46 @@
+/// A parsed Dockerfile. Variables are not expanded yet.
+public struct Dockerfile: Sendable {
+  /// The `ARG` instructions before the first stage.
+  private(set) var globals: [Instruction] = []
+  /// Each stage starts with its `FROM` instruction.
+  private(set) var stages: [[Instruction]] = []
+
+  /// An error in one instruction.
+  public struct Failure: Error, Equatable, CustomStringConvertible {
+    public let description: String
+
+    public init(line: Int, _ message: String) { description = "Dockerfile:\(line): \(message)" }
+  }
+
+  private static let stagesMax = 200
+
+  public init(_ text: String) throws(Failure) {
+    for instruction in try Instruction.all(in: text) {
+      if instruction.verb == "FROM" { stages.append([]) }
+      guard stages.count <= Self.stagesMax else {
+        throw instruction.failure("more than \(Self.stagesMax) stages")
+      }
+      if !stages.isEmpty {
+        stages[stages.count - 1].append(instruction)
+      } else {
+        guard instruction.verb == "ARG" else {
+          throw instruction.failure("expected FROM or ARG first")
+        }
+        globals.append(instruction)
+      }
+    }
+    if stages.isEmpty { throw Failure(line: 1, "there is no FROM instruction") }
+  }
+
+  public var lastStage: Int { stages.count - 1 }
+
+  /// Returns the index of the stage with this name or number.
+  public func stage(named name: String) -> Int? {
+    if let index = Int(name), stages.indices.contains(index) { return index }
+    return stages.lastIndex {
+      $0[0].text.lowercased().split(whereSeparator: \.isWhitespace).dropFirst() == [
+        "as", name.lowercased()[...],
+      ]
+    }
+  }
+}

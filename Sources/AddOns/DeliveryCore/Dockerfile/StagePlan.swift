@@ -1,0 +1,217 @@
+import Base
+import ImageStoreCore
+public import JSON
+import KubeClientCore
+
+/// Turns one stage into steps in the syntax that Debian 12's buildah 1.28 accepts.
+public struct StagePlan: Sendable {
+  /// The image or stage after `FROM`.
+  public private(set) var base = ""
+  public private(set) var platform: String?
+  public private(set) var steps: [BuildStep] = []
+  /// The first TCP port that the Dockerfile exposes, or else the base image's lowest one.
+  public var port: UInt16? { ownPort ?? basePort }
+  public private(set) var hasVolume = false
+
+  private let instructions: [Instruction]
+  private let given: [String: String]
+  private var globals: [String: String] = [:]
+  private var environment: [String: String] = [:]
+  private(set) var arguments: [String: String] = [:]
+  private(set) var directory = "/"
+  private(set) var shell = ["/bin/sh", "-c"]
+  private var ownPort: UInt16?
+  private var basePort: UInt16?
+  private var pending: [String] = []
+  /// The instructions that no `RUN` depends on. buildah would discard what `RUN` writes to a `VOLUME`.
+  private var deferred: [String] = []
+
+  public init(stage index: Int, of file: Dockerfile, arguments given: [String: String])
+    throws(Dockerfile.Failure)
+  {
+    (instructions, self.given) = (file.stages[index], given)
+    let (system, architecture) = (Platform.host.system, Platform.host.architecture)
+    for (name, value) in [
+      "PLATFORM": "\(system)/\(architecture)", "OS": system, "ARCH": architecture, "VARIANT": "",
+    ] {
+      (arguments["BUILD" + name], arguments["TARGET" + name]) = (value, value)
+    }
+    for instruction in file.globals { try declare(instruction) }
+    let from = instructions[0]
+    base = try expand(from.words[0], from)
+    platform = try flag("platform", of: from)
+    guard !base.isEmpty, [1, 3].contains(from.words.count) else {
+      throw from.failure("expected IMAGE [AS NAME]")
+    }
+    let proxies = given.filter {
+      ["http", "https", "ftp", "no", "all"].contains($0.key.lowercased().removingSuffix("_proxy"))
+    }
+    globals = exchange(&arguments, with: proxies)
+  }
+
+  public var line: Int { instructions[0].line }
+
+  /// Plans the steps. `configuration` is the base's, and `parent` is its plan if it is a stage.
+  public mutating func complete(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
+    .Failure)
+  {
+    func texts(_ name: String) -> [String] { configuration.at(name).elements.compactMap(\.string) }
+    func keys(_ name: String) -> [String] { configuration[name]?.object?.members.map(\.name) ?? [] }
+    for (name, value) in texts("Env").compactMap({ $0.split(atFirst: "=") }) {
+      environment[String(name)] = String(value)
+    }
+    if environment["PATH"] == nil {
+      set(["PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
+    }
+    if !texts("Shell").isEmpty { shell = texts("Shell") }
+    directory = absolute(configuration["WorkingDir"]?.string ?? "")
+    (arguments, ownPort) = (parent?.arguments ?? arguments, parent?.ownPort)
+    basePort = keys("ExposedPorts").compactMap(Self.tcpPort).min()
+    addVolumes(keys("Volumes"))
+    for var trigger in try Instruction.all(in: texts("OnBuild").joined(separator: "\n")) {
+      trigger.line = line
+      try apply(trigger)
+    }
+    for instruction in instructions.dropFirst() { try apply(instruction) }
+    if pending.isEmpty, deferred.isEmpty { return }
+    steps.append(
+      BuildStep(line: line, title: "image configuration", settings: pending + deferred, action: nil)
+    )
+  }
+
+  private mutating func apply(_ instruction: Instruction) throws(Dockerfile.Failure) {
+    let (verb, text) = (instruction.verb, instruction.text)
+    switch verb {
+    case "ARG": try declare(instruction)
+    case "ENV": set(try pairs(instruction))
+    case "LABEL":
+      deferred += try pairs(instruction).sorted(by: <).map {
+        "LABEL \($0.dockerfileWord)=\($1.dockerfileWord)"
+      }
+    case "WORKDIR":
+      directory = absolute(try expand(text, instruction))
+      pending.append("WORKDIR " + directory.dockerfileWord)
+    case "USER": pending.append("USER " + (try expand(text, instruction)).dockerfileWord)
+    case "SHELL":
+      guard let list = instruction.list, !list.isEmpty else {
+        throw instruction.failure("expected a JSON array")
+      }
+      shell = list
+      pending.append("SHELL " + text)
+    case "CMD", "ENTRYPOINT":
+      deferred.append(
+        "\(verb) "
+          + JSONValue.texts(instruction.list ?? (text.isEmpty ? [] : shell + [text])).text())
+    case "EXPOSE", "STOPSIGNAL":
+      let words = try expand(text, instruction).split(whereSeparator: \.isWhitespace).map(
+        String.init)
+      if verb == "EXPOSE" { ownPort = ownPort ?? words.compactMap(Self.tcpPort).first }
+      if !words.isEmpty { deferred.append("\(verb) " + words.joined(separator: " ")) }
+    case "VOLUME": addVolumes(try operands(instruction))
+    case "HEALTHCHECK":
+      // Nodes check a starting container every second anyway.
+      let flags = instruction.flags.filter { $0.name != "start-interval" }.map { "--\($0)=\($1) " }
+      deferred.append("HEALTHCHECK " + flags.joined() + text)
+    case "RUN": add(.run(try run(instruction)), instruction)
+    case "COPY", "ADD": for copy in try copies(instruction) { add(.copy(copy), instruction) }
+    case "MAINTAINER", "ONBUILD": deferred.append("\(verb) \(text)")
+    default: throw instruction.failure("not allowed in ONBUILD")
+    }
+    if (pending.suffix(1) + deferred.suffix(1)).contains(where: { $0.contains(byte: "\n") }) {
+      throw instruction.failure("a value with several lines is not supported")
+    }
+  }
+
+  private mutating func add(_ action: BuildStep.Action, _ instruction: Instruction) {
+    let title = "\(instruction.verb) \(instruction.text)".truncated(bytesMax: 200)
+    steps.append(
+      BuildStep(
+        line: instruction.line, title: title, settings: exchange(&pending, with: []), action: action
+      ))
+  }
+
+  private mutating func addVolumes(_ paths: [String]) {
+    guard !paths.isEmpty else { return }
+    hasVolume = true
+    deferred.append("VOLUME " + JSONValue.texts(paths.map(\.dockerfileWord)).text())
+  }
+
+  private static func tcpPort(_ text: String) -> UInt16? {
+    UInt16(text.lowercased().removingSuffix("/tcp") ?? text).flatMap { $0 > 0 ? $0 : nil }
+  }
+
+  // MARK: - Variables
+
+  private mutating func set(_ variables: [String: String]) {
+    environment.merge(variables) { $1 }
+    pending.append("ENV" + variables.sorted(by: <).map { " \($0)=\($1.dockerfileWord)" }.joined())
+  }
+
+  private mutating func declare(_ instruction: Instruction) throws(Dockerfile.Failure) {
+    for word in instruction.words {
+      let parts = word.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false).map(
+        String.init)
+      let name = parts[0]
+      if given[name] == nil, parts.count > 1 {
+        arguments[name] = try expand(parts[1], instruction)
+      } else {
+        arguments[name] = given[name] ?? globals[name] ?? arguments[name]
+      }
+    }
+  }
+
+  private func pairs(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String: String] {
+    let words = instruction.words
+    if !words[0].contains(byte: "="), words.count > 1,
+      let value = instruction.text.removingPrefix(words[0])
+    {
+      return [try expand(words[0], instruction): try expand(String(value.trimmed), instruction)]
+    }
+    var pairs: [String: String] = [:]
+    for word in words {
+      guard let (name, value) = word.split(atFirst: "="), !name.isEmpty else {
+        throw instruction.failure("expected NAME=VALUE, not \(word)")
+      }
+      pairs[try expand(String(name), instruction)] = try expand(String(value), instruction)
+    }
+    return pairs
+  }
+
+  func expand(_ text: String, _ instruction: Instruction, keepsQuotes: Bool = false)
+    throws(Dockerfile.Failure) -> String
+  {
+    try Expansion.expand(
+      text, with: arguments.merging(environment) { $1 }, in: instruction, keepsQuotes: keepsQuotes)
+  }
+
+  func operands(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String] {
+    try (instruction.list ?? instruction.words).map { word throws(Dockerfile.Failure) in
+      try expand(word, instruction)
+    }
+  }
+
+  func flags(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> [String] {
+    try instruction.flags.filter { $0.name == name }.map { flag throws(Dockerfile.Failure) in
+      try expand(flag.value, instruction)
+    }
+  }
+
+  func flag(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> String? {
+    try flags(name, of: instruction).last { !$0.isEmpty }
+  }
+
+  func absolute(_ path: String) -> String {
+    "/"
+      + ContextPath.parts(of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").joined(
+        separator: "/")
+  }
+}
+
+/// The paths of `COPY` and `--mount`, which cannot lead above their root.
+public enum ContextPath {
+  public static func parts(of path: String) -> [String] {
+    path.split(byte: "/").reduce(into: []) { parts, part in
+      if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(String(part)) }
+    }
+  }
+}

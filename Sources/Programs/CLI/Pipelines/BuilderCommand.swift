@@ -1,0 +1,43 @@
+import Base
+import CommandKit
+import Delivery
+import DeliveryCore
+import Linux
+
+extension Command {
+  static let builder = Command("builder", summary: "Build an image (started in a build pod).") {
+    var flags = FlagSet(command: "keelson builder")
+    flags.declare("context", .text, help: "directory with the source files")
+    flags.declare("file", .text, help: "path of the Dockerfile")
+    flags.declare("repository", .text, help: "repository in the cluster's registry")
+    flags.declare("tag", .text, help: "tag of the image")
+    flags.declare("target", .text, help: "Dockerfile stage to build")
+    flags.declareBuildOptions()
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      do {
+        var recipe = BuildRecipe(repository: values.text("repository"))
+        (recipe.dockerfile, recipe.tag, recipe.target) = (
+          values.text("file"), values.text("tag"), values.givenText("target")
+        )
+        (recipe.arguments, recipe.ignoresCache) = (
+          try values.assignments("build-arg"), values.boolean("no-cache")
+        )
+        let result = try ImageBuilder(recipe, directory: values.text("context")) { say($0) }.run()
+        try Files.open("/dev/termination-log", .write).write(Bytes(result.message))
+        return 0
+      } catch {
+        say("Error: \(error)")
+        return 1
+      }
+    }
+  }
+}
+
+extension FlagSet {
+  mutating func declareBuildOptions() {
+    declare("build-arg", .repeated, help: "value of a Dockerfile ARG, as NAME=VALUE")
+    declare("no-cache", .boolean, help: "run every step, even if its layer is cached")
+  }
+}

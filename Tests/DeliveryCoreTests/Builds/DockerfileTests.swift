@@ -1,0 +1,59 @@
+import Base
+import DeliveryCore
+import JSON
+import Testing
+
+/// Plans all stages on empty base images, and returns the last one.
+func planLastStage(of text: String) throws -> StagePlan {
+  let file = try Dockerfile(text)
+  var plans: [StagePlan] = []
+  for index in 0...file.lastStage {
+    var plan = try StagePlan(stage: index, of: file, arguments: ["GIVEN": "80"])
+    try plan.complete(
+      on: [:], parent: file.stage(named: plan.base).flatMap { $0 < index ? plans[$0] : nil })
+    plans.append(plan)
+  }
+  return plans[file.lastStage]
+}
+
+@Suite struct `A Dockerfile` {
+  /// The examples are from the section "Environment replacement" of Docker's reference.
+  @Test(arguments: [
+    ("#f*b", "arbaz"), ("##f*b", "az"), ("%b*", "foobar"), ("%%b*", "foo"), ("/ba/fo", "fooforbaz"),
+    ("//ba/fo", "fooforfoz"), (":+set", "set"),
+  ])
+  func `expands variables`(modifier: String, expected: String) throws {
+    #expect(try planLastStage(of: "ARG A=foobarbaz\nFROM ${A\(modifier)}").base == expected)
+  }
+
+  @Test(arguments: [
+    "RUN <<END", "COPPY a b", "COPY --unknown a b", "COPY a", "RUN --mount=type=ssh a",
+    "ENV A=${B:?}",
+  ])
+  func `names the line of an error`(line: String) {
+    let failure = #expect(throws: Dockerfile.Failure.self) {
+      try planLastStage(of: "FROM a\n\n\(line)\n")
+    }
+    #expect(failure?.description.hasPrefix("Dockerfile:3: ") == true)
+  }
+
+  @Test func `never passes a line break to buildah`() {
+    let verbs = [
+      "RUN", "COPY", "ADD", "ENV", "ARG", "LABEL", "WORKDIR", "CMD", "USER", "SHELL", "ONBUILD",
+      "FROM",
+    ]
+    let pieces =
+      ["<<a", "\na\n", "--mount=", "--from=", "${a", " a", " a=", "[\"\\n\"]"]
+      + "*?[]\\/\n =$}:#%\"'é".map(String.init)
+    var (random, accepted) = (PRNG(seed: 1), 0)
+    for _ in 0..<5000 {
+      let text =
+        verbs[random.below(verbs.count)] + " "
+        + (0..<random.below(7)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      guard let plan = try? planLastStage(of: "FROM a\n" + text) else { continue }
+      accepted += 1
+      #expect(!plan.steps.flatMap(\.settings).joined().utf8.contains(0x0A), "\(text)")
+    }
+    #expect(accepted > 500)
+  }
+}
