@@ -27,7 +27,7 @@ import Testing
   private func up(_ folder: Folder, after old: Translation? = nil) throws -> Translation {
     var volumes = ImageVolumes(
       Translation(try folder.project()), in: inventory(after: old), recreates: false)
-    try volumes.mount(["nginx": ["/data"]])
+    try volumes.mount(["nginx": ImageReport(volumes: ["/data"])])
     return volumes.translation
   }
 

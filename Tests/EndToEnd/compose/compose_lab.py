@@ -15,9 +15,11 @@ sys.path.append(str(HERE.parent / "containers"))
 
 import corpus
 import lab
+import supplies
 
 if __name__ == "__main__":
     names = sys.argv[1:]
     if not names or any(name.startswith("test_corpus") for name in names):
         corpus.folder()  # The lab has no way out.
+    supplies.postgresql()
     sys.exit(lab.main(names, str(HERE), lambda: lab.Cluster("--nodes", "2")))

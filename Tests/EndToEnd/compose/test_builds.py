@@ -33,3 +33,16 @@ class Builds(ProjectCase):
         self.compose("build")
         self.compose("up", "-d")
         self.assertEqual(page("127.0.0.1:18082"), "version 2\n")
+
+    def test_an_images_health_check_delays_its_dependents(self):
+        self.write("compose.yaml", """
+            services:
+              db: {build: ., init: true}
+              client: {image: busybox, command: wget -qO- db/etc/passwd, depends_on: {db: {condition: service_healthy}}}
+            """)
+        self.write("Dockerfile", """
+            FROM busybox
+            HEALTHCHECK --interval=1s --retries=20 CMD wget -qO- 127.0.0.1/etc/passwd
+            CMD sleep 3 && exec httpd -f
+            """)
+        self.assertIn("root:", self.compose("up", "--exit-code-from=client").stdout)

@@ -83,7 +83,7 @@ class Projects(ProjectCase):
             """)
         self.compose("up", "-d")
         lab.until(lambda: "kube-root-ca.crt" in self.kubectl("get", "cm").stdout, "the namespace's CA bundle")
-        everything = ("get", "deploy,svc,netpol,cm,pvc", "-o", "name")
+        everything = ("get", "deploy,jobs,svc,netpol,cm,pvc", "-o", "name")
         before = self.kubectl(*everything).stdout
         for volumes, reason in ("{}", "not in the Compose file"), ("{pg: }", "still in use"):
             self.write("test.yaml", f"services: {{tests: {{image: busybox}}}}\nvolumes: {volumes}")
@@ -252,10 +252,10 @@ class Projects(ProjectCase):
         self.compose("build", "--no-cache", "--pull")
         self.compose("up", "--dry-run", "--quiet-pull")
         self.assertIn("no matching container", self.refusal("logs", "--no-color"))
-        self.assertIn("kubectl exec", self.compose("exec", "web", "sh", check=False).stderr)
+        self.assertIn("not running", self.refusal("exec", "web", "sh"))
 
     def test_kubectl_runs_the_manifests(self):
-        self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
+        self.write("compose.yaml", "services: {web: {image: nginx, expose: [80], restart: always}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)
         self.kubectl("rollout", "status", "deploy/web")
         lab.until(lambda: self.shell("web", "wget -qO- web || true"), "a response from web")

@@ -10,9 +10,22 @@ extension ProjectClient {
     case never, missing, all
   }
 
+  /// The settings of builds that do not come from the Compose file.
+  public struct BuildOptions: Sendable {
+    public var arguments: [String: String] = [:]
+    public var ignoresCache = false
+    /// The variables that secrets are read from.
+    let environment: [String: String]
+
+    public init(environment: [String: String]) { self.environment = environment }
+  }
+
   /// Builds images in the cluster, and returns the project with their references. `prepare` runs
   /// before the first build, if there is one.
-  public func build(_ project: Project, _ choice: BuildChoice, prepare: () async throws -> Void)
+  public func build(
+    _ project: Project, _ choice: BuildChoice, options: BuildOptions,
+    prepare: () async throws -> Void
+  )
     async throws -> Project
   {
     var images = BuiltImages(stored: try await client.get(BuiltImages.address(in: name).path))
@@ -22,12 +35,14 @@ extension ProjectClient {
         choice == .all || service.isAlwaysBuilt || images[build] == nil
       else { continue }
       // People copy a project's compose file without its sources, and Docker pulls the image then.
-      if choice == .missing, let image = service.image, !Files.exists(build.dockerfilePath) {
+      if choice == .missing, let image = service.image, build.inlineDockerfile == nil,
+        !Files.exists(build.dockerfilePath)
+      {
         tell("\(service.name) uses image \(image) because \(build.dockerfilePath) does not exist")
         continue
       }
       if done.isEmpty { try await prepare() }
-      images[build] = try await image(from: build, for: service)
+      images[build] = try await image(from: build, for: service, options)
       done.insert(build)
       try await apply(images.object(in: name))
     }
@@ -39,15 +54,26 @@ extension ProjectClient {
     return built
   }
 
-  private func image(from build: Build, for service: Service) async throws -> String {
-    var recipe = BuildRecipe(repository: service.objectName)
+  private func image(from build: Build, for service: Service, _ options: BuildOptions) async throws
+    -> String
+  {
+    var recipe = BuildRecipe(repository: ObjectName.label(service.original ?? service.name))
     recipe.dockerfile = build.dockerfile
-    recipe.arguments = build.arguments
+    recipe.arguments = build.arguments.merging(options.arguments) { $1 }
+    recipe.ignoresCache = build.ignoresCache || options.ignoresCache
     recipe.target = build.target
     do {
-      let image = try await client.buildImage(recipe, from: build.context, in: name) {
-        tell("\(service.name) | \($0)")
+      var context = try BuildContext(
+        folder: build.context, dockerfile: build.dockerfile, inline: build.inlineDockerfile)
+      for (id, source) in build.secrets {
+        switch source {
+        case .file(let path): try context.addSecret(id, file: path)
+        case .variable(let name): try context.addSecret(id, variable: name, in: options.environment)
+        }
       }
+      let image = try await client.buildImage(recipe, from: context, in: name) {
+        tell("\(service.name) | \($0)")
+      }.image
       tell("\(service.name) built: \(image)")
       return image
     } catch {

@@ -18,6 +18,15 @@ extension ProjectClient {
   /// Returns the problems in the cluster or on the host that prevent the project from starting.
   public func obstacles(to translation: Translation) async throws -> [Finding] {
     var findings = try await inventory().obstacles(to: translation) + bindFindings(translation)
+    for service in translation.project.services {
+      guard let name = service.runtimeClass else { continue }
+      if try await client.get(ObjectAddress("node.k8s.io/v1", "RuntimeClass", name: name).path)
+        == nil
+      {
+        findings.append(
+          service.field.refusal("unknown runtime \(name); create a RuntimeClass with this name"))
+      }
+    }
     guard let node = translation.node else { return findings }
     let pods = try await visible("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
     findings += translation.portConflicts(with: pods)

@@ -1,19 +1,20 @@
-import DockerCore
+public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 
 extension ProjectClient {
   /// Inspects the images in parallel, and returns the translation with their volumes mounted.
   func mount(_ volumes: ImageVolumes) async throws -> Translation {
-    let inspected = try await withThrowingTaskGroup(of: (String, [String]?).self) { group in
+    let inspected = try await withThrowingTaskGroup(of: (String, ImageReport?).self) { group in
       for service in try volumes.servicesToInspect() {
         let pod = volumes.inspectionPod(for: service)
         group.addTask { (service.image ?? "", try await inspect(service, with: pod)) }
       }
-      var paths: [String: [String]] = [:]
-      while let (image, found) = try await group.next() { paths[image] = found }
-      return paths
+      var reports: [String: ImageReport] = [:]
+      while let (image, found) = try await group.next() { reports[image] = found }
+      return reports
     }
     var mounted = volumes
     try mounted.mount(inspected)
@@ -21,8 +22,39 @@ extension ProjectClient {
     return mounted.translation
   }
 
-  /// Returns the `VOLUME` paths of the service's image, or warns and returns nil.
-  private func inspect(_ service: Service, with pod: JSONValue) async throws -> [String]? {
+  /// Pulls the services' images on the project's node. The next `up` replaces outdated containers.
+  public func pull(_ translation: Translation, ignoresFailures: Bool = false) async throws {
+    let inventory = try await inventory()
+    let images = ImageVolumes(translation, in: inventory, recreates: false)
+    let services = translation.project.services
+    let built = services.filter {
+      $0.build.map { $0.inlineDockerfile != nil || Files.exists($0.dockerfilePath) } == true
+    }
+    let pulled = services.filter { service in
+      service.image != nil && service.field["pull_policy"]?.json != "never"
+        && !built.contains { $0.image == service.image }
+    }
+    try await concurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) { users in
+      do {
+        guard
+          let report = try await inspect(
+            users[0], with: images.inspectionPod(for: users[0], pulls: true))
+        else {
+          throw users[0].field.refusal("cannot pull the image")
+        }
+        for workload in inventory.workloads
+        where users.contains(where: { $0.objectName == workload.address.name }) {
+          if let write = workload.noting(pulled: report.id) { try await client.perform(write) }
+        }
+        tell("\(users[0].image ?? "") pulled")
+      } catch let finding as Finding where ignoresFailures {
+        tell("warning: \(finding)")
+      }
+    }
+  }
+
+  /// Returns the settings of the service's image, or warns and returns nil.
+  private func inspect(_ service: Service, with pod: JSONValue) async throws -> ImageReport? {
     func warn(_ reason: String) {
       let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"
       tell("warning: \(service.field.warning(message))")
@@ -42,7 +74,7 @@ extension ProjectClient {
       return container.isStuck || container.isFinished
     }
     try await remove([pod.address])
-    if let paths = ImageVolumes.reportedPaths(in: latest) { return paths }
+    if let report = ImageReport(pod: latest) { return report }
     let container = Container(pod: latest)
     guard container.isFinished else {
       throw service.field.refusal("not started: \(container.statusText)")

@@ -1,12 +1,14 @@
+import DeliveryCore
 public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
 
 extension ProjectClient {
-  /// Removes these services, and keeps their volumes.
-  public func down(_ services: [String]) async throws {
-    try await carryOut(RemovalPlan(services: services, in: inventory()))
+  /// Removes these services, and keeps their named volumes.
+  public func down(_ services: [String], withAnonymousVolumes: Bool = false) async throws {
+    try await carryOut(
+      RemovalPlan(services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
@@ -16,9 +18,24 @@ extension ProjectClient {
   }
 
   private func carryOut(_ plan: RemovalPlan) async throws {
+    let removed = try await workloads().filter { plan.removals.contains($0.address) }
+    // An application shuts down before its database does.
+    for group in ServiceWorkload.inStartOrder(removed).reversed() {
+      if graceSeconds != nil { try await stop(group) }
+      try await remove(group.map(\.address))
+    }
     try await remove(plan.removals)
     for address in plan.removals { tell("removed \(address)") }
     plan.notes.forEach(tell)
+  }
+
+  /// Deletes the build cache, unless the namespace was not created for the project.
+  public func removeBuildCache() async throws {
+    guard try await client.get(namespace.path)?.label(Mark.project) == name else { return }
+    let claims = try await client.list(
+      "\(namespace.path)/persistentvolumeclaims?labelSelector=\(Toolbox.label)")
+    try await remove(
+      claims.map { ObjectAddress("v1", "PersistentVolumeClaim", namespace: name, name: $0.name) })
   }
 
   /// Removes the namespace if `up` created it, and if `occupant` finds nothing in it.

@@ -12,6 +12,8 @@ public struct ProjectClient: Sendable {
   public let name: String
   /// This bounds each single wait, such as that for an image and its container's start.
   public var timeout = Duration.seconds(600)
+  /// The seconds between SIGTERM and SIGKILL, in place of each service's `stop_grace_period`.
+  public var graceSeconds: Int?
   let tell: @Sendable (String) -> Void
 
   /// `tell` gets lines of progress and warnings.
@@ -20,6 +22,9 @@ public struct ProjectClient: Sendable {
     self.name = name
     self.tell = tell
   }
+
+  /// The same client without progress messages.
+  public var silent: ProjectClient { ProjectClient(client, name: name) { _ in } }
 
   var namespace: ObjectAddress { ObjectAddress("v1", "Namespace", name: name) }
 
@@ -30,16 +35,23 @@ public struct ProjectClient: Sendable {
       "\(namespace.path)/\(plural)?labelSelector=\(Mark.project)%3D\(name),\(Mark.service)\(choice)"
   }
 
-  /// Returns the table of `compose ps`, with its heading.
-  public func table(of services: [String] = []) async throws -> [[String]] {
-    let containers = try await client.list(path("pods", of: services)).map(Container.init)
-    return Container.table(
-      containers, services: try await client.list(path("services", of: services)))
+  public func path(of container: Container) -> String { "\(namespace.path)/pods/\(container.pod)" }
+
+  /// Returns the project's Services, which have its node ports.
+  public func services() async throws -> [JSONValue] {
+    try await client.list(path("services", of: []))
   }
 
-  func inventory() async throws -> Inventory {
+  /// Returns the workloads with these object names, or with no names all of them.
+  public func workloads(_ names: [String] = []) async throws -> [ServiceWorkload] {
+    try await inventory(of: Inventory.workloadKinds + ["Pod"]).workloads.filter {
+      names.isEmpty || names.contains($0.address.name)
+    }
+  }
+
+  func inventory(of kinds: [String]? = nil) async throws -> Inventory {
     var inventory = Inventory(project: name)
-    for collection in inventory.collections {
+    for collection in inventory.collections where kinds?.contains(collection.kind) != false {
       inventory.take(try await client.list(collection.collectionPath), of: collection)
     }
     return inventory
@@ -75,12 +87,16 @@ public struct ProjectClient: Sendable {
 
   /// Creates the workload, or replaces a Deployment. Applying would refuse a container's port that
   /// is published twice.
-  func write(workload: JSONValue) async throws(APIFailure) {
+  func write(workload: JSONValue, over existing: ServiceWorkload?) async throws(APIFailure) {
     let address = workload.address
     do {
       try await client.create(workload, in: address.collectionPath)
     } catch {
       guard error.status == 409 else { throw error }
+      if let update = existing?.update(to: workload) {
+        try await client.perform(update)
+        return
+      }
       if address.kind == "Job" { return }
       let answer = try await client.send(
         "PUT", address.path, contentType: "application/json", body: Bytes(workload.text()))

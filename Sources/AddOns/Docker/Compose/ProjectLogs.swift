@@ -1,6 +1,8 @@
+import Base
 public import DockerCore
 import KubeClient
 import KubeClientCore
+import PodHistory
 
 /// Prints the logs of a project's containers, each line behind its pod's name.
 public struct ProjectLogs: Sendable {
@@ -29,6 +31,21 @@ public struct ProjectLogs: Sendable {
   public func show() async throws {
     for container in try await access.client.list(pods).map(Container.init) where container.hasRun {
       await copy(container, follows: false)
+    }
+  }
+
+  /// Prints the last lines that the nodes have kept of stopped containers.
+  public func show(stopped containers: [Container]) async throws {
+    for container in containers {
+      let query = try GoneQuery(namespace: access.name, name: container.pod) { _ in nil }
+      let pod = try await access.client.get(query.apiTarget).flatMap(GoneList.init)?.pods.first
+      guard let log = pod?.containers.first?.attempts.max(by: { $0.number < $1.number })?.log else {
+        access.tell("warning: the log of the stopped container \(container.pod) is not available")
+        continue
+      }
+      for line in log.split(byte: "\n").suffix(tailLines ?? .max) {
+        output(prefix(container) + line)
+      }
     }
   }
 

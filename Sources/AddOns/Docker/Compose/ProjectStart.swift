@@ -3,6 +3,7 @@ public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
+import Objects
 
 /// One run of `compose up`. It keeps no state of its own, so a run that was cut short is repeated.
 public struct ProjectStart: Sendable {
@@ -10,15 +11,28 @@ public struct ProjectStart: Sendable {
   public var removesOrphans = false
   /// The run ends only when all services are healthy, and not as soon as they have started.
   public var awaitsHealth = false
+  /// Whether existing volumes are expanded to the translation's size.
+  public var resizesVolumes = false
 
   private let access: ProjectClient
   private var translation: Translation
   private let inventory: Inventory
+  private let workloads: [ServiceWorkload]
+  private var untouched: [ServiceWorkload] = []
 
   public init(_ translation: Translation, by access: ProjectClient) async throws {
     self.access = access
     self.translation = translation
     inventory = try await access.inventory()
+    workloads = inventory.workloads
+  }
+
+  /// Leaves the running services as they are, even if their configuration has changed.
+  public mutating func keepRunningServices() {
+    untouched = workloads.filter { $0.isActive && project.service(named: $0.name) != nil }
+    translation.project.services.removeAll { [untouched] service in
+      untouched.contains { $0.name == service.name }
+    }
   }
 
   private var project: Project { translation.project }
@@ -27,6 +41,8 @@ public struct ProjectStart: Sendable {
     for service in project.services { try await check(service) }
     translation = try await access.mount(
       ImageVolumes(translation, in: inventory, recreates: recreates))
+    try checkHealthDependencies()
+    if resizesVolumes { try await resizeVolumes() }
     let orphans = inventory.orphans(of: project)
     if !removesOrphans, let first = orphans.first {
       access.tell("warning: found orphan service \(first.name); remove it with --remove-orphans")
@@ -37,7 +53,54 @@ public struct ProjectStart: Sendable {
     // Services may share a volume, so none starts before all volumes have their files.
     try await prepareVolumes()
     try await startInOrder()
-    for service in project.services where awaitsHealth { try await reach(.healthy, of: service) }
+    if translation.hasUnlimitedVolumes { try await reportSizeLimits() }
+    let names = project.services.map(\.objectName) + untouched.map(\.address.name)
+    if awaitsHealth { try await access.awaitHealth(of: access.workloads(names)) }
+  }
+
+  private func checkHealthDependencies() throws(Finding) {
+    for dependency in project.services.flatMap(\.dependencies)
+    where dependency.condition == .healthy && dependency.isRequired {
+      guard let other = project.service(named: dependency.service), other.healthCheck == nil,
+        other.replicas > 0
+      else { continue }
+      throw other.field.refusal(
+        "another service waits for it to be healthy, but it has no health check; "
+          + "add `healthcheck`, "
+          + "or use --force-recreate if an earlier release ignored the image's HEALTHCHECK")
+    }
+  }
+
+  private func resizeVolumes() async throws {
+    for claim in translation.claims {
+      guard let (request, isUnlimited) = inventory.size(ofClaim: claim),
+        let wanted = Quantity(json: .string(translation.volumeSize))
+      else { continue }
+      if wanted > request {
+        try await access.client.patch(claim.address.path, merging: ["spec": claim.at("spec")])
+        access.tell(
+          "requested \(wanted) for volume \(claim.name); see `kubectl get pvc -n \(access.name)`")
+      }
+      if isUnlimited || wanted < request {
+        access.tell("warning: --volume-size cannot limit the existing volume \(claim.name)")
+      }
+    }
+  }
+
+  /// A quota or another StorageClass can limit a volume that was requested without a limit.
+  private func reportSizeLimits() async throws {
+    for claim in translation.claims where !inventory.has(claim) {
+      guard
+        let name = try await access.client.get(claim.address.path)?.at("spec", "volumeName").string
+      else { continue }
+      let volume = try await access.visible(
+        ObjectAddress("v1", "PersistentVolume", name: name).watchPath
+      ).first
+      guard volume?.annotation("keelson.dev/size-not-enforced") == nil else { continue }
+      let verb = volume == nil ? "may be" : "is"
+      access.tell(
+        "volume \(claim.name) \(verb) limited to \(translation.volumeSize); see --volume-size")
+    }
   }
 
   /// Throws if a claim that the project would use belongs to a volume with another name.
@@ -88,34 +151,25 @@ public struct ProjectStart: Sendable {
 
   private func start(_ service: Service) async throws {
     for dependency in service.dependencies where dependency.condition != .started {
-      guard let other = project.service(named: dependency.service) else { continue }
       do {
-        try await reach(dependency.condition, of: other)
+        if let other = project.service(named: dependency.service) {
+          try await reach(dependency.condition, of: other)
+        } else if let other = untouched.first(where: { $0.name == dependency.service }) {
+          try await access.reach(Goal(dependency.condition, of: other), at: other.name)
+        }
       } catch let finding as Finding where !dependency.isRequired {
         access.tell("warning: \(finding)")
       }
     }
-    try await access.write(workload: translation.workload(of: service))
+    let existing = workloads.first { $0.address.name == service.objectName }
+    try await access.write(workload: translation.controllableWorkload(of: service), over: existing)
+    if let existing { try await access.release(existing.containers, of: existing) }
     try await reach(.started, of: service)
   }
 
   private func reach(_ condition: Dependency.Condition, of service: Service) async throws {
     let goal = Goal(condition, of: service, workload: translation.workload(of: service))
-    let pods = access.path("pods", of: [service.objectName])
-    var progress = goal.progress([])
-    _ = try await access.client.wait(for: pods, within: goal.patience ?? access.timeout) {
-      progress = goal.progress($0.map(Container.init))
-      if case .waiting = progress { return false }
-      return true
-    }
-    try Task.checkCancellation()
-    switch progress {
-    case .reached(let state): access.tell("\(service.name) \(state)")
-    case .failed(let reason): throw service.field.refusal("not \(goal.word): \(reason)")
-    case .waiting(let state):
-      throw service.field.refusal(
-        "timed out waiting for the service to be \(goal.word); last status: \(state)")
-    }
+    try await access.reach(goal, at: "\(service.field.place): \(service.name)", named: service.name)
   }
 
   private func seedVolumes(of service: Service) async throws {

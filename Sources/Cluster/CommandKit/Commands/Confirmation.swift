@@ -3,10 +3,10 @@ import Linux
 
 /// Asks on the terminal whether to continue, and throws unless the user agrees. The arguments form
 /// a sentence, such as "the restore" and "stops the pods".
-public func confirm(_ operation: String, which effect: String) throws {
+public func confirm(_ operation: String, which effect: String, flag: String = "--yes") throws {
   guard StandardStream.input.isTerminal else {
     throw CommandError(
-      "confirmation required: \(operation) \(effect)", advice: "to continue, use --yes")
+      "confirmation required: \(operation) \(effect)", advice: "to continue, use \(flag)")
   }
   write(Bytes("Warning: \(operation) \(effect).\nContinue? [y/N] "), to: .error)
   guard ["y", "yes"].contains(readLine()?.lowercased()) else {

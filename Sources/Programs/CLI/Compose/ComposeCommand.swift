@@ -5,13 +5,12 @@ extension Command {
   static let compose = Command(
     CommandTable(
       program: "keelson compose", summary: "Run an application from a Docker Compose file.",
-      rows: [composeUp, composeDown, composeList, composeLogs, composeBuild, composeConfig],
+      rows: [composeUp, composeDown, composeBuild, composePull, composeConfig]
+        + composeContainerVerbs + composeListingVerbs,
       substitutes: [
-        "exec": "`kubectl exec -it -n PROJECT $(keelson compose ps -q SERVICE) -- COMMAND`",
-        "run": "`up --exit-code-from SERVICE SERVICE`, or `kubectl exec` for another command",
-        "restart": "`up -d --force-recreate --no-deps SERVICE`",
-        "pull": "`pull_policy: always` in the file, and `up -d --force-recreate`",
-        "stop": "`down`, which keeps only named volumes and bind mounts", "start": "`up -d`",
+        "scale": "`up -d --scale SERVICE=COUNT`", "stats": "`kubectl top pods -n PROJECT`",
+        "events": "`kubectl get events -w -n PROJECT`", "volumes": "`kubectl get pvc -n PROJECT`",
+        "watch": "a bind mount, or `up -d --build`", "wait": "`up --exit-code-from SERVICE`",
       ]),
     name: "compose", arrange: withVerbFirst)
 
@@ -30,23 +29,15 @@ extension Command {
       help: "remove all services when this service exits, and return its exit code")
     flags.declare(
       "dry-run", .boolean, help: "print the Kubernetes manifests without contacting a cluster")
-    flags.declare("build", .boolean, help: "build images even if they were built before")
-    flags.declare("no-build", .boolean, help: "do not build images")
-    flags.declare("quiet-pull", .boolean, help: "ignored; image pulls never print progress")
-    flags.declare(
-      "no-deps", .boolean, help: "do not start the dependencies of the specified services")
     flags.declare(
       "force-recreate", .boolean, help: "recreate containers even if they have not changed")
     flags.declare(
-      "remove-orphans", .boolean, help: "remove services that are not defined in the Compose file")
+      "no-recreate", .boolean, help: "keep running containers even if they have changed")
     flags.declare(
       "scale", .repeated, help: "number of replicas, as SERVICE=COUNT; overrides the Compose file")
-    flags.declare("node", .text, help: "node to run all pods on (default: the node on this host)")
-    flags.declare("volume-size", .text, default: "10Gi", help: "size of each new volume")
-    flags.declare(
-      "wait-timeout", .text, default: "10m",
-      help: "how long to wait for each image build and for each service to start, "
-        + "such as 90s or 5m")
+    flags.declareCreationOptions()
+    flags.declareGracePeriod()
+    flags.declareLogFormat()
   } run: {
     try await $0.up()
   }
@@ -61,33 +52,27 @@ extension Command {
     flags.declare(
       "remove-orphans", .boolean,
       help: "also remove services that are not defined in the Compose file")
+    flags.declare("rmi", .text, help: "\"local\" or \"all\": also delete the project's build cache")
+    flags.declareGracePeriod()
   } run: {
     try await $0.down()
   }
 
-  private static let composeList = composeVerb("ps", "List the project's containers.") { flags in
+  private static let composePull = composeVerb("pull", "Pull the services' images.") { flags in
+    flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
+    flags.declare("include-deps", .boolean, help: "also pull the images of dependencies")
+    flags.declare("ignore-pull-failures", .boolean, help: "continue if an image cannot be pulled")
     flags.declare(
-      "all", letter: "a", .boolean, help: "ignored; exited containers are always listed")
-    flags.declare("quiet", letter: "q", .boolean, help: "print only pod names")
+      "ignore-buildable", .boolean, help: "ignored; images that are built are never pulled")
+    flags.declareNode()
   } run: {
-    try await $0.list()
-  }
-
-  private static let composeLogs = composeVerb("logs", "Print the container logs.") { flags in
-    flags.declare(
-      "follow", letter: "f", .boolean, help: "stream the logs until all containers have exited")
-    flags.declare(
-      "tail", letter: "n", .text, default: "all",
-      help: "number of lines to show from the end of each log, or \"all\"")
-    flags.declare("timestamps", letter: "t", .boolean, help: "show timestamps")
-    flags.declare("no-color", .boolean, help: "ignored; the output is never colored")
-    flags.declare("no-log-prefix", .boolean, help: "do not prefix lines with the pod name")
-  } run: {
-    try await $0.logs()
+    try await $0.pull()
   }
 
   private static let composeBuild = composeVerb("build", "Build the services' images.") { flags in
-    flags.declare("no-cache", .boolean, help: "ignored; builds never use a cache")
+    flags.declareBuildOptions()
+    flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
+    flags.declare("with-dependencies", .boolean, help: "also build the images of dependencies")
     flags.declare("pull", .boolean, help: "ignored; builds always pull their base images")
   } run: {
     try await $0.build()
@@ -98,34 +83,42 @@ extension Command {
   ) { flags in
     flags.declare(
       "quiet", letter: "q", .boolean, help: "only validate the configuration; do not print it")
-    flags.declare("services", .boolean, help: "print only service names")
+    for name in ComposeRun.configLists {
+      flags.declare(name, .boolean, help: "print only the names of the \(name)")
+    }
     flags.declare("format", .text, default: "yaml", help: "output format: yaml or json")
   } run: {
     try $0.config()
   }
 
-  private static func composeVerb(
-    _ name: String, _ summary: String, declare: @escaping @Sendable (inout FlagSet) -> Void,
+  static func composeVerb(
+    _ name: String, _ summary: String, operands: String = "[SERVICE...]",
+    declare: @escaping @Sendable (inout FlagSet) -> Void,
     run: @escaping @Sendable (ComposeRun) async throws -> Void
   ) -> Command {
     Command(name, summary: summary) {
-      var flags = FlagSet(command: "keelson compose \(name)", operands: "[SERVICE...]")
+      var flags = FlagSet(command: "keelson compose \(name)", operands: operands)
       declare(&flags)
-      let letter: Character? = name == "logs" ? nil : "f"
+      let taken = flags.flags.map(\.letter)
       flags.declare(
-        "file", letter: letter, .repeated,
+        "file", letter: taken.contains("f") ? nil : "f", .repeated,
         help: "path of a Compose file; later files override earlier ones")
       flags.declare(
-        "project-name", letter: "p", .text,
+        "project-name", letter: taken.contains("p") ? nil : "p", .text,
         help: "project name (default: the name of the project directory)")
       flags.declare(
         "project-directory", .text, help: "base directory for relative paths in the Compose file")
       flags.declare("env-file", .repeated, help: "file with environment variables (default .env)")
       flags.declare("profile", .repeated, help: "Compose profile to enable")
+      for name in ["ansi", "progress"] {
+        flags.declare(name, .text, help: "ignored; the output is always plain text")
+      }
       flags.declareAPIAccess()
       return flags
     } run: { flags, arguments in
-      runCommand(flags, arguments) { values in
+      runCommand(
+        flags, operands.contains("COMMAND") ? endingFlags(flags, in: arguments) : arguments
+      ) { values in
         onLoop { loop in
           try await run(ComposeRun(values: values, loop: loop))
           return 0
@@ -134,13 +127,26 @@ extension Command {
     }
   }
 
+  /// Inserts `--` before the service, because the flags after it belong to the command.
+  private static func endingFlags(_ flags: FlagSet, in arguments: [String]) -> [String] {
+    guard
+      let end = arguments.indices.first(where: {
+        (try? flags.parse(Array(arguments[...$0])))?.operands.count == 1
+      }),
+      !arguments[..<end].contains("--")
+    else { return arguments }
+    let command = arguments[(end + 1)...]
+    return Array(arguments[..<end]) + ["--", arguments[end]]
+      + command.dropFirst(command.first == "--" ? 1 : 0)
+  }
+
   /// Docker's users write the project's flags before the verb, where `-f` always names a file.
   private static func withVerbFirst(_ arguments: [String]) -> [String] {
     var rest = arguments[...]
     var flags: [String] = []
     while let word = rest.popFirst() {
       guard word.hasPrefix("-") else { return [word] + flags + rest }
-      flags.append(word == "-f" ? "--file" : word)
+      flags.append(["-f": "--file", "-p": "--project-name"][word] ?? word)
       if word != "--dry-run", !word.contains(byte: "="), let value = rest.popFirst() {
         flags.append(value)
       }

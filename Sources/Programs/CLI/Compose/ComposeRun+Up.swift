@@ -5,38 +5,69 @@ import DockerCore
 import EventLoop
 import JSON
 import Linux
+import Objects
 
 extension ComposeRun {
   private static let interruptedCode: Int32 = 130
 
   func up() async throws {
-    var translation = try translation()
+    var loader = try loader()
+    let translation = try translation(of: scaledProject(from: &loader), loader)
     let decisive = try decisiveServices(of: translation.project).map(\.objectName)
     if values.boolean("dry-run") {
       try report(translation.project.manifestFindings)
       return say(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
     }
+    guard !values.boolean("force-recreate") || !values.boolean("no-recreate") else {
+      throw BadFlag("--force-recreate cannot be combined with --no-recreate")
+    }
+    var (access, start) = try await prepare(translation, loader)
+    start.recreates = values.boolean("force-recreate")
+    start.awaitsHealth = values.boolean("wait")
+    if values.boolean("no-recreate") { start.keepRunningServices() }
+    try await start.run()
+    let started = translation.project.services.map(\.objectName)
+    if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
+    printTable(of: try await containerRows(of: started, by: access))
+  }
+
+  /// Checks the cluster and provides the images, for `up` and `run`.
+  func prepare(_ planned: Translation, _ loader: ProjectLoader) async throws -> (
+    ProjectClient, ProjectStart
+  ) {
+    var translation = planned
     var access = try await writeAccess(to: translation.project.writtenName)
     access.timeout = try timeout()
     translation.node = try await access.node(named: values.givenText("node"))
     try report(await access.obstacles(to: translation))
     try await access.makeNamespace(for: translation)
-    translation.project = try await access.build(translation.project, buildChoice) {
+    if values.text("pull") == "always" { try await access.pull(translation) }
+    translation.project = try await access.build(
+      translation.project, buildChoice, options: .init(environment: loader.environment)
+    ) {
       try await values.enableBuilds(for: access.client, loop: loop)
     }
     var start = try await ProjectStart(translation, by: access)
-    start.recreates = values.boolean("force-recreate")
     start.removesOrphans = values.boolean("remove-orphans")
-    start.awaitsHealth = values.boolean("wait")
-    try await start.run()
-    let started = translation.project.services.map(\.objectName)
-    if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
-    say(TextTable.indented.text(try await access.table(of: started)), terminator: "")
+    start.resizesVolumes = values.isGiven("volume-size")
+    return (access, start)
   }
 
-  private func translation() throws -> Translation {
-    var loader = try loader()
-    var project = try project(from: &loader, withDependencies: !values.boolean("no-deps"))
+  func applyCreationFlags(to document: inout Field, _ loader: ProjectLoader) throws {
+    if values.boolean("skip-docker-socket") { try report(document.removeDockerSocket()) }
+    switch values.text("pull") {
+    case "always", "missing", "policy": break
+    case "never":
+      document = try loader.overriding(document, with: ["pull_policy": "never"]) {
+        $0["build"] == nil
+      }
+    default: throw BadFlag("--pull: expected always, missing or never")
+    }
+  }
+
+  private func scaledProject(from loader: inout ProjectLoader) throws -> Project {
+    var project = try project(
+      from: &loader, withDependencies: !values.boolean("no-deps"), edit: applyCreationFlags)
     for (name, text) in try values.assignments("scale") {
       guard let index = project.services.firstIndex(where: { $0.name == name }),
         let count = UInt16(text)
@@ -47,6 +78,10 @@ extension ComposeRun {
       }
       project.services[index].replicas = Int(count)
     }
+    return project
+  }
+
+  func translation(of project: Project, _ loader: ProjectLoader) throws -> Translation {
     try report(loader.warnings + project.findings + project.swarmOnlyFindings)
     guard !project.services.isEmpty else {
       throw project.document.refusal(
@@ -54,7 +89,11 @@ extension ComposeRun {
     }
     var translation = Translation(project)
     translation.files = try loader.contents(of: project)
-    translation.volumeSize = values.text("volume-size")
+    translation.hasUnlimitedVolumes = !values.isGiven("volume-size")
+    if values.isGiven("volume-size") { translation.volumeSize = values.text("volume-size") }
+    guard Quantity(json: .string(translation.volumeSize)) != nil else {
+      throw BadFlag("--volume-size: expected a size such as 20Gi")
+    }
     return translation
   }
 
@@ -83,7 +122,7 @@ extension ComposeRun {
   }
 
   /// Docker accepts a plain number of seconds here.
-  private func timeout() throws(BadFlag) -> Duration {
+  func timeout() throws(BadFlag) -> Duration {
     let text = values.text("wait-timeout")
     guard let limit = Duration(goText: text) ?? Duration(goText: text + "s"), limit > .zero else {
       throw BadFlag(
@@ -97,7 +136,7 @@ extension ComposeRun {
   private func attach(
     to services: [String], untilExitOf decisive: [String], by access: ProjectClient
   ) async throws {
-    let logs = ProjectLogs(of: services, by: access) { say($0) }
+    let logs = logs(of: services, by: access)
     let following = Task(executorPreference: loop) { try await logs.follow(untilExitOf: decisive) }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { _ in
       // A second signal does not wait for the containers' end.

@@ -19,51 +19,51 @@ struct ComposeRun: Sendable {
   func down() async throws {
     var loader = try loader()
     let access = try await writeAccess(to: loader.projectName())
+    guard ["", "local", "all"].contains(values.text("rmi")) else {
+      throw BadFlag("--rmi: expected local or all")
+    }
     guard services.isEmpty else { return try await access.down(services) }
     try await access.down(
       loader.declarations(), withVolumes: values.boolean("volumes"),
       withOrphans: values.boolean("remove-orphans"))
+    if values.boolean("volumes") || values.isGiven("rmi") { try await access.removeBuildCache() }
     try await access.removeNamespace { try await access.client.occupant(ofNamespace: access.name) }
-  }
-
-  func list() async throws {
-    let table = try await access().table(of: services)
-    guard values.boolean("quiet") else {
-      return say(TextTable.indented.text(table), terminator: "")
-    }
-    for row in table.dropFirst() { say(row[0]) }
-  }
-
-  func logs() async throws {
-    let access = try await access()
-    var logs = ProjectLogs(of: services, by: access) { say($0) }
-    logs.tailLines = UInt32(values.text("tail")).map { Int($0) }
-    guard logs.tailLines != nil || values.text("tail") == "all" else {
-      throw BadFlag("--tail: expected a number of lines, or \"all\"")
-    }
-    logs.showsTimes = values.boolean("timestamps")
-    if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
-    guard try await access.table(of: services).count > 1 else {
-      throw CommandError(
-        "no matching container in project \(access.name)",
-        advice: "list the containers with `keelson compose ps`")
-    }
-    if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
   }
 
   func build() async throws {
     var loader = try loader()
-    let project = try project(from: &loader, withDependencies: false)
+    let project = try project(from: &loader, withDependencies: values.boolean("with-dependencies"))
+    { document, _ in _ = try document.removeDockerSocket() }
     try report(loader.warnings + project.findings)
     guard project.services.contains(where: { $0.build != nil }) else {
       return say("Nothing to build: no service has a `build` section.")
     }
     let access = try await writeAccess(to: project.writtenName)
     try await access.makeNamespace(for: Translation(project))
-    _ = try await access.build(project, .all) {
+    var options = ProjectClient.BuildOptions(environment: loader.environment)
+    (options.arguments, options.ignoresCache) = (
+      try values.assignments("build-arg"), values.boolean("no-cache")
+    )
+    _ = try await (values.boolean("quiet") ? access.silent : access).build(
+      project, .all, options: options
+    ) {
       try await values.enableBuilds(for: access.client, loop: loop)
     }
   }
+
+  func pull() async throws {
+    var loader = try loader()
+    var translation = Translation(
+      try project(from: &loader, withDependencies: values.boolean("include-deps")))
+    try report(loader.warnings)
+    let access = try await writeAccess(to: translation.project.writtenName)
+    translation.node = try await access.node(named: values.givenText("node"))
+    try await access.makeNamespace(for: translation)
+    try await (values.boolean("quiet") ? access.silent : access).pull(
+      translation, ignoresFailures: values.boolean("ignore-pull-failures"))
+  }
+
+  static let configLists = ["services", "volumes", "images", "profiles"]
 
   func config() throws {
     let format = values.text("format")
@@ -72,8 +72,17 @@ struct ComposeRun: Sendable {
     }
     var loader = try loader()
     let project = try project(from: &loader)
-    if values.boolean("services") {
-      for service in project.services { say(service.name) }
+    if let list = Self.configLists.first(where: values.boolean) {
+      let profiles = (project.document["services"]?.members ?? []).flatMap {
+        $0.json.at("profiles").elements
+      }
+      let names: [String: [String]] = [
+        "services": project.services.map(\.name),
+        "images": project.services.map(Translation(project).image),
+        "volumes": project.document["volumes"]?.members.map(\.name) ?? [],
+        "profiles": Set(profiles.compactMap(\.string)).sorted(),
+      ]
+      for name in names[list] ?? [] { say(name) }
     } else if !values.boolean("quiet") {
       say(format == "json" ? project.file.text() + "\n" : project.file.yaml, terminator: "")
     }
@@ -90,9 +99,14 @@ struct ComposeRun: Sendable {
     return loader
   }
 
-  func project(from loader: inout ProjectLoader, withDependencies: Bool = true) throws -> Project {
+  func project(
+    from loader: inout ProjectLoader, wanted: [String]? = nil, withDependencies: Bool = true,
+    edit: (inout Field, ProjectLoader) throws -> Void = { _, _ in }
+  ) throws -> Project {
     do {
-      let (document, wanted) = (try loader.load(), values.operands)
+      var document = try loader.load()
+      try edit(&document, loader)
+      let wanted = wanted ?? values.operands
       var project = try Project(document, profiles: loader.profiles, wanted: wanted)
       if !withDependencies, !wanted.isEmpty {
         project.services.removeAll { !wanted.contains($0.name) }
@@ -108,9 +122,15 @@ struct ComposeRun: Sendable {
   func access(to name: String? = nil) async throws -> ProjectClient {
     var loader = try loader()
     let name = try name ?? loader.projectName()
-    let access = ProjectClient(
+    var access = ProjectClient(
       try values.apiClient(loop: loop), name: ObjectName.label(name)
     ) { complain($0) }
+    if values.isGiven("timeout") {
+      guard let seconds = UInt32(exactly: values.integer("timeout")) else {
+        throw BadFlag("--timeout: expected a number of seconds")
+      }
+      access.graceSeconds = Int(seconds)
+    }
     try await access.checkOwner(is: name.lowercased())
     return access
   }

@@ -32,7 +32,7 @@ extension Command {
     if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
   }
 
-  private static func time(since text: String) throws(BadFlag) -> WallTime {
+  static func time(since text: String) throws(BadFlag) -> WallTime {
     if let ago = Duration(goText: text) {
       return WallTime(milliseconds: max(0, Machine.wallTime().milliseconds - ago.milliseconds))
     }

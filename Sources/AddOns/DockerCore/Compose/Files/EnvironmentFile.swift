@@ -10,10 +10,22 @@ struct EnvironmentFile {
   init(_ bytes: Bytes, name: String) throws(Finding) {
     self.name = name
     do {
-      rest = try YAMLEncoding.utf8(bytes).text.replacing(bytes: "\r\n", with: "\n")[...]
+      rest = try YAMLEncoding.utf8(Self.withReadableComments(bytes)).text.replacing(
+        bytes: "\r\n", with: "\n")[...]
     } catch {
       throw Finding(at: "\(name):\(error.position.line)", error.reason.text)
     }
+  }
+
+  /// Repairs the encoding of comment lines, which editors often save as Latin-1.
+  private static func withReadableComments(_ bytes: Bytes) -> Bytes {
+    guard !bytes.array.contains(0) else { return bytes }
+    let lines = bytes.array.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+      .map { line in
+        line.first { $0 > 0x20 } == UInt8(ascii: "#")
+          ? Array(String(decoding: line, as: UTF8.self).utf8) : Array(line)
+      }
+    return Bytes(Array(lines.joined(separator: [UInt8(ascii: "\n")])))
   }
 
   /// Returns the file's variables. A value may use `outer` ones, and else those of earlier lines.
@@ -25,7 +37,7 @@ struct EnvironmentFile {
     var known = outer
     while let key = try takeKey() {
       let place = "\(name):\(line)"
-      guard next() == "=" else {
+      guard ["=", ":"].contains(next()) else {
         entries[key] = known.values[key]
         continue
       }
@@ -42,7 +54,7 @@ struct EnvironmentFile {
       if next() == "#" { _ = takeLine() }
     }
     if rest.isEmpty { return nil }
-    let written = rest.prefix { $0 != "=" && !$0.isNewline }
+    let written = rest.prefix { $0 != "=" && $0 != ":" && !$0.isNewline }
     rest = rest[written.endIndex...]
     let key = written.trimmingPrefix("export ").trimmed
     guard !key.isEmpty, !key.contains(where: \.isWhitespace) else {

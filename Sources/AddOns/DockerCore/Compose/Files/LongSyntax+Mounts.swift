@@ -28,18 +28,35 @@ extension LongSyntax {
       "type": isPath(parts[0]) ? "bind" : "volume", "source": .string(parts[0]),
       "target": .string(parts[1]),
     ])
+    var bind = written.with([:])
     for option in parts.dropFirst(2).joined().split(byte: ",") {
       switch option {
       case "ro": mount["read_only"] = written.with(true)
       case "nocopy": mount["volume"] = written.with(["nocopy": true])
       case "shared", "rshared", "slave", "rslave", "private", "rprivate":
-        mount["bind"] = written.with(["propagation": .string(String(option))])
-      // These matter only on macOS, or to containers that SELinux confines.
-      case "rw", "z", "Z", "cached", "delegated", "consistent": break
+        bind["propagation"] = written.with(.string(String(option)))
+      case "z", "Z": if isPath(parts[0]) { bind["selinux"] = written.with(.string(String(option))) }
+      // These matter only on macOS.
+      case "rw", "cached", "delegated", "consistent": break
       default:
         throw written.refusal("unknown mount option `\(option)`; expected an option such as ro")
       }
     }
+    if !bind.members.isEmpty { mount["bind"] = bind }
     return mount
+  }
+
+  /// Reads `SOURCE[:TARGET][:PERMISSIONS]`.
+  static func device(_ written: Field) throws(Finding) -> Field {
+    if written.isMapping { return written }
+    var parts = try written.text().split(byte: ":").map(String.init)
+    let permissions = parts.count > 1 && parts.last?.first != "/" ? parts.removeLast() : "rwm"
+    guard (1...2).contains(parts.count) else {
+      throw written.expected("SOURCE[:TARGET][:PERMISSIONS]")
+    }
+    return written.with([
+      "source": .string(parts[0]), "target": .string(parts[parts.count - 1]),
+      "permissions": .string(permissions),
+    ])
   }
 }

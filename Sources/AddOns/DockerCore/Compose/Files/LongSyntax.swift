@@ -84,8 +84,9 @@ struct LongSyntax {
     if service["deploy"]?.isMapping == true {
       try service["deploy"]?.edit("labels", Self.assignments)
     }
-    for key in ["ports", "volumes", "env_file", "secrets", "configs", "dns", "dns_search", "tmpfs"]
-    {
+    for key in [
+      "ports", "volumes", "env_file", "secrets", "configs", "dns", "dns_search", "tmpfs", "devices",
+    ] {
       try service.edit(key) { list throws(Finding) in
         list.with(content: .list(Array(try list.list().map(elements).joined())))
       }
@@ -97,6 +98,7 @@ struct LongSyntax {
     switch written.name {
     case "ports": return try Self.ports(written)
     case "volumes": return [try mount(written)]
+    case "devices": return [try Self.device(written)]
     case "secrets", "configs": return [Self.wrapped(written, in: "source")]
     case "env_file":
       var file = Self.wrapped(written, in: "path")

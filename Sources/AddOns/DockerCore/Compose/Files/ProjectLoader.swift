@@ -37,6 +37,9 @@ public struct ProjectLoader {
 
   public var warnings: [Finding] { variables.warnings.distinct(by: \.message) }
 
+  /// The variables of the process and of `.env`, once a file is loaded.
+  public var environment: [String: String] { variables.values }
+
   public mutating func load() throws(Finding) -> Field {
     let (name, paths, base) = try locate()
     var document = try merge(paths, base: base, depth: 0)

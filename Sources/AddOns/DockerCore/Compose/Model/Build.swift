@@ -8,9 +8,20 @@ public struct Build: Hashable, Sendable {
   public let arguments: [String: String]
   public let target: String?
 
+  /// The text of `dockerfile_inline`.
+  public let inlineDockerfile: String?
+  public let ignoresCache: Bool
+  /// The sources of build secrets, by their IDs.
+  public private(set) var secrets: [String: SecretSource] = [:]
+
+  public enum SecretSource: Hashable, Sendable {
+    case file(String)
+    case variable(String)
+  }
+
   public var dockerfilePath: String { FilePath.resolve(dockerfile, in: context) }
 
-  init(_ field: Field) throws(Finding) {
+  init(_ field: Field, in document: Field) throws(Finding) {
     context = try field.required("context").text()
     guard context.hasPrefix(bytes: "/") else {
       throw field.unsupported(
@@ -19,5 +30,19 @@ public struct Build: Hashable, Sendable {
     dockerfile = try field["dockerfile"]?.text() ?? "Dockerfile"
     arguments = try field["args"]?.dictionary() ?? [:]
     target = try field["target"]?.text()
+    inlineDockerfile = try field["dockerfile_inline"]?.text()
+    ignoresCache = try field["no_cache"]?.boolean() ?? false
+    for entry in try field["secrets"]?.list() ?? [] {
+      let name = try (entry["source"] ?? entry).text()
+      let definition = document["secrets"]?[name]
+      let (file, variable) = (
+        try definition?["file"]?.text(), try definition?["environment"]?.text()
+      )
+      guard let source = file.map(SecretSource.file) ?? variable.map(SecretSource.variable) else {
+        throw entry.refusal(
+          "declare \(name) in the top-level `secrets`, with `file` or `environment`")
+      }
+      secrets[try entry["target"]?.text() ?? name] = source
+    }
   }
 }

@@ -2,7 +2,7 @@ import JSON
 
 /// The names of the services and volumes that a project's files declare for active profiles.
 public struct Declarations: Sendable {
-  let services: [String]
+  public let services: [String]
   /// External volumes are not included.
   private(set) var volumes: [String] = []
 

@@ -9,6 +9,8 @@ public struct Mount: Sendable {
   var isReadOnly = false
   var subpath: String?
   var propagation: String?
+  /// The permissions of an entry of `devices`.
+  var deviceAccess: String?
   /// A new volume begins with what the image has at the target.
   var copiesImage = false
   /// The number of replicas whose directories in the volume already have the image's files.

@@ -21,6 +21,9 @@ struct PodSettings {
 
   private mutating func readProcess(_ service: Field) throws(Finding) {
     container["workingDir"] = .text(try service["working_dir"]?.text())
+    if let runtime = try service["runtime"]?.text(), !["", "runc"].contains(runtime) {
+      pod["runtimeClassName"] = .string(runtime)
+    }
     container["tty"] = .flag(try service["tty"]?.boolean())
     container["stdin"] = .flag(try service["stdin_open"]?.boolean())
     let policy = try service["pull_policy"]?.text() ?? ""
@@ -30,12 +33,6 @@ struct PodSettings {
     if let signal = try service["stop_signal"]?.text().uppercased() {
       container["lifecycle"] = ["stopSignal": .string("SIG" + signal.trimmingPrefix("SIG"))]
       pod["os"] = ["name": "linux"]
-    }
-    if let check = service["healthcheck"], check["test"] == nil,
-      try check["disable"]?.boolean() != true
-    {
-      findings.append(
-        check.warning("has no effect without `test`: the image's HEALTHCHECK is not run"))
     }
   }
 

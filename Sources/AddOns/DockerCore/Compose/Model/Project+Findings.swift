@@ -79,7 +79,7 @@ extension Project {
   private func nameFindings(of service: Service) -> [Finding] {
     hostNames(of: service).compactMap { name in
       let advice = "use the hostname \(service.objectName) instead"
-      guard ObjectName.resolves(name) else {
+      guard ObjectName.service(forHost: name) != nil else {
         return service.field.warning(
           "the name \(name) does not resolve in the cluster DNS; \(advice)")
       }

@@ -43,7 +43,8 @@ public struct Project: Sendable {
   public var file: JSONValue {
     var file = document
     if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
-    file["services"] = document.with(content: .mapping(services.map(\.field)))
+    file["services"] = document.with(
+      content: .mapping(services.map { CanonicalSyntax.service($0.field) }))
     return Variables.escaping(file).json
   }
 
@@ -103,28 +104,17 @@ public struct Project: Sendable {
 
   /// A name leads to one service: to that of this name, or else to the first that has the alias.
   func owner(ofHostName name: String) -> Service? {
-    let label = ObjectName.label(name)
+    let label = ObjectName.service(forHost: name)
     return services.first { $0.objectName == label }
-      ?? services.first { hostNames(of: $0).contains { ObjectName.label($0) == label } }
+      ?? services.first { hostNames(of: $0).contains { ObjectName.service(forHost: $0) == label } }
   }
 
-  /// Tells whether the service runs to its end, as a Job, instead of being kept running.
-  ///
-  /// Docker restarts nothing unless it is told to, and a second run of a script may do harm. So
-  /// without `restart` only a service that is plainly a server is kept running.
+  /// Returns whether the service runs to completion. Docker restarts nothing unless it is told to.
   public func isJob(_ service: Service) -> Bool {
-    if awaitsCompletion(of: service) { return true }
-    switch service.restart {
-    case .always: return false
-    case .never, .onFailure(retries: .some): return true
-    case .onFailure(retries: nil), nil:
-      let listens = !(service.ports + service.exposed).isEmpty || service.healthCheck != nil
-      let isStock = service.build == nil && service.command == nil && service.entrypoint == nil
-      return !listens && !(isStock && !dependencies(on: service).isEmpty)
-    }
+    awaitsCompletion(of: service) || service.restart != .always && !service.keepsDeployment
   }
 
-  /// Tells whether another service starts only once this one has ended well.
+  /// Returns whether another service starts only after this one has exited with code 0.
   public func awaitsCompletion(of service: Service) -> Bool {
     dependencies(on: service).contains { $0.condition == .completed }
   }

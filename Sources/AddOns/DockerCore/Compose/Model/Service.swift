@@ -1,5 +1,7 @@
+import Base
 import JSON
 import KubeClientCore
+import Objects
 
 /// One service of a project: what runs, how often, and what it is given.
 public struct Service: Sendable {
@@ -16,14 +18,19 @@ public struct Service: Sendable {
   public var mounts: [Mount] = []
   public var files: [FileMount] = []
   public let dependencies: [Dependency]
-  public let healthCheck: HealthCheck?
+  public var healthCheck: HealthCheck?
 
   let entrypoint: [String]?
   let command: [String]?
   let environment: [String: String]
   let settings: PodSettings
-  /// The image's `VOLUME` paths, or nil if they are not known or not mounted.
-  var imageVolumes: [String]?
+  public var runtimeClass: String? { settings.pod["runtimeClassName"]?.string }
+  /// The image's settings, or nil if they are not known or not applied.
+  var imageReport: ImageReport?
+  /// Whether the service keeps the Deployment that an earlier release chose for it.
+  var keepsDeployment = false
+  /// Whether the container's program starts only when a client attaches.
+  public var awaitsAttach = false
   var networks: [Network] = []
   var aliases: [String] = []
   var labels: [String: String] = [:]
@@ -44,6 +51,9 @@ public struct Service: Sendable {
 
   public var name: String { field.name }
   public var objectName: String { ObjectName.label(name) }
+  static let oneOffKey = "x-keelson-one-off"
+  /// The service of which `compose run` has made this copy.
+  public var original: String? { field[Self.oneOffKey]?.json.string }
   public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
 
   /// A failed run is repeated this often, or without end if this is nil.
@@ -58,7 +68,7 @@ public struct Service: Sendable {
   init(_ field: Field, in document: Field) throws(Finding) {
     self.field = field
     image = try field["image"]?.text()
-    build = try field["build"].map(Build.init)
+    build = try field["build"].map { field throws(Finding) in try Build(field, in: document) }
     guard image?.isEmpty == false || build != nil else {
       throw Vocabulary.service.findings(in: field).first(where: \.isRefusal)
         ?? field.refusal("a service needs `image` or `build`")
@@ -67,13 +77,14 @@ public struct Service: Sendable {
     restart = try Self.restart(of: field)
     ports = try field["ports"]?.list().map(Port.init).distinct(by: \.self) ?? []
     dependencies = try Dependency.all(of: field)
-    healthCheck = try field["healthcheck"].flatMap(HealthCheck.init)
+    healthCheck = try HealthCheck(of: field)
     entrypoint = try field["entrypoint"]?.words()
     command = try field["command"]?.words()
     environment = try field["environment"]?.dictionary() ?? [:]
     settings = try PodSettings(field)
     findings = settings.findings
     try readNetworks(in: document)
+    if original != nil { aliases = [] }
     try readMounts(in: document)
     try readLabels()
   }
@@ -124,7 +135,9 @@ public struct Service: Sendable {
       let mount = try Mount(entry, of: self, in: document)
       if case .host(let path, _) = mount.source, path.hasSuffix("/docker.sock") {
         findings.append(
-          entry.unsupported("cannot mount \(path) because Keelson does not run Docker Engine"))
+          entry.unsupported(
+            "cannot mount \(path) because Keelson does not run Docker Engine; "
+              + "to start without the mount, add --skip-docker-socket"))
       }
       mounts.append(mount)
     }
@@ -136,13 +149,17 @@ public struct Service: Sendable {
       mounts.append(Mount(source: .memory(bytesMax: size), target: "/dev/shm"))
     }
     for entry in try field["devices"]?.list() ?? [] {
-      guard try field["privileged"]?.boolean() == true else {
-        findings.append(entry.unsupported("devices require `privileged: true`"))
-        continue
+      let (path, access) = (
+        try entry.required("source").text(), try entry["permissions"]?.text() ?? "rwm"
+      )
+      guard path.hasPrefix(bytes: "/dev"), ContainerControl.isDeviceAccess(access) else {
+        throw entry.expected("a path in /dev, and permissions such as rwm")
       }
-      let (path, rest) = try entry.text().cut(at: ":")
-      guard let target = rest?.cut(at: ":").head, target != path else { continue }
-      mounts.append(Mount(source: .host(path: path, mustExist: true), target: target))
+      var mount = Mount(
+        source: .host(path: path, mustExist: true), target: try entry["target"]?.text() ?? path)
+      // A privileged container already has all devices.
+      if try field["privileged"]?.boolean() != true { mount.deviceAccess = access }
+      if mount.deviceAccess != nil || mount.target != path { mounts.append(mount) }
     }
     for key in ["secrets", "configs"] {
       for entry in try field[key]?.list() ?? [] { files.append(try FileMount(entry, in: document)) }

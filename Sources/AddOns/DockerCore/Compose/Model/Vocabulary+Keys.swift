@@ -14,7 +14,7 @@ extension Vocabulary {
       entrypoint env_file environment expose extends extra_hosts group_add hostname image ipc \
       labels links mem_limit mem_reservation network_mode pid privileged profiles pull_policy \
       read_only restart scale security_opt shm_size stdin_open stop_grace_period stop_signal \
-      sysctls tmpfs tty user volumes_from working_dir init
+      sysctls tmpfs tty user volumes_from working_dir init runtime
       """,
     ignored: [
       "logging attach": "the node stores and rotates all logs",
@@ -31,7 +31,7 @@ extension Vocabulary {
     refused: [
       "gpus device_cgroup_rules": devices, "volume_driver": "volumes are stored on the node's disk",
       "post_start pre_stop": "run the hook as part of `command`",
-      "credential_spec models provider runtime use_api_socket": "this key requires Docker Engine",
+      "credential_spec models provider use_api_socket": "this key requires Docker Engine",
     ],
     nested: [
       "build": build, "deploy": deploy, "volumes": mount, "secrets": fileMount,
@@ -46,21 +46,21 @@ extension Vocabulary {
           ignored: ["restart": "only services that have changed are restarted"])),
     ])
 
-  private static let devices = "devices require `privileged: true`"
+  private static let devices = "list the device files under `devices`"
   private static let oneNetwork = "all pods get their addresses from the cluster network"
 
   private static func each(_ entry: Vocabulary) -> Vocabulary { Vocabulary(nested: ["*": entry]) }
 
   private static let build = Vocabulary(
-    honoured: "context dockerfile args target",
+    honoured: "context dockerfile dockerfile_inline args target secrets no_cache pull",
     ignored: [
       """
-      cache_from cache_to extra_hosts isolation labels network no_cache platforms provenance pull \
+      cache_from cache_to extra_hosts isolation labels network platforms provenance \
       sbom shm_size tags ulimits
-      """: "builds use only context, dockerfile, args and target"
+      """: "builds do not support this setting"
     ],
     refused: [
-      "additional_contexts dockerfile_inline entitlements privileged secrets ssh":
+      "additional_contexts entitlements privileged ssh":
         "build the image with another tool and set `image`"
     ])
 

@@ -11,6 +11,20 @@ public enum Mark {
   static let name = "compose.keelson.dev/name"
   /// The annotation of a workload with its image's `VOLUME` paths, as a JSON array.
   static let imageVolumes = "compose.keelson.dev/image-volumes"
+  /// The annotation of a workload with its image's health check, as JSON.
+  static let imageHealthCheck = "compose.keelson.dev/image-healthcheck"
+  /// The annotation of a workload with the seconds for which its health check may fail.
+  static let healthSeconds = "compose.keelson.dev/health-seconds"
+  /// The annotation of a workload with its required dependencies, as a JSON object.
+  static let dependencies = "compose.keelson.dev/depends-on"
+  /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
+  static let restarts = "compose.keelson.dev/restarts"
+  /// The annotation of a stopped workload, with its replica count and exit codes.
+  static let stopped = "compose.keelson.dev/stopped"
+  /// The annotation of a workload for which a newer image was pulled.
+  static let outdated = "compose.keelson.dev/outdated"
+  /// The annotation of a workload of `compose run`, with the name of the original service.
+  static let oneOff = "compose.keelson.dev/one-off"
   /// The label of an anonymous volume's claim. It names the service; older releases left it empty.
   static let anonymous = "compose.keelson.dev/anonymous"
   /// The annotation of a claim that has a directory for each replica.

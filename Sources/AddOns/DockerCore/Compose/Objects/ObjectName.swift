@@ -10,10 +10,12 @@ public enum ObjectName {
     return label.count <= 63 ? label : "\(label.prefix(54))-\(digest(name))"
   }
 
-  /// Tells whether the name leads to the Service of its label. The cluster's name server takes an
-  /// underscore for a hyphen.
-  static func resolves(_ name: String) -> Bool {
-    label(name) == name.lowercased().replacing(bytes: "_", with: "-")
+  /// Returns the Service for which the cluster's name server resolves a host name, if one can exist.
+  static func service(forHost name: String) -> String? {
+    let plain = name.lowercased().replacing(bytes: "_", with: "-")
+    if label(name) == plain { return plain }
+    let encoded = "x-" + plain.replacing(bytes: ".", with: "--")
+    return label(encoded) == encoded && plain.first != "-" ? encoded : nil
   }
 
   /// Returns up to eight hexadecimal digits that tell texts apart.

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import KubeClientCore
+import Objects
 
 /// The `volumes` of a service's pod, and the `volumeMounts` of its container.
 struct PodVolumes {
@@ -18,8 +19,12 @@ struct PodVolumes {
       } else if mount.volume?.hasReplicaDirectories == true {
         subpath = "0" + suffix
       }
+      let device = mount.deviceAccess.map {
+        "\(ContainerControl.deviceVolumePrefix)\($0)-\(ObjectName.digest(mount.target))"
+      }
       add(
-        Self.source(mount.source), named: mount.volume?.claimName ?? Self.name(for: mount.target),
+        Self.source(mount.source),
+        named: device ?? mount.volume?.claimName ?? Self.name(for: mount.target),
         mount: [
           "mountPath": .string(mount.target), "readOnly": .flag(mount.isReadOnly),
           key: .text(subpath), "mountPropagation": .text(mount.propagation),

@@ -6,14 +6,29 @@ extension Translation {
   /// name leads to the pods themselves and every port answers, as with Docker.
   public func nameServices(of service: Service) -> [JSONValue] {
     let aliases = project.hostNames(of: service).filter {
-      ObjectName.resolves($0) && project.owner(ofHostName: $0)?.name == service.name
+      project.owner(ofHostName: $0)?.name == service.name
     }
     let spec: JSONValue = [
       "clusterIP": "None", "publishNotReadyAddresses": true,
       "selector": .dictionary(labels(of: service)),
     ]
-    return ([service.name] + aliases).map(ObjectName.label).distinct(by: \.self).map {
+    return ([service.objectName] + aliases.compactMap(ObjectName.service)).distinct(by: \.self).map
+    {
       object("v1", "Service", named: $0, labels: labels(of: service), ["spec": spec])
+    }
+  }
+
+  /// Returns the Services for Docker's container names, `PROJECT-SERVICE-1` and so on.
+  func containerServices(of service: Service, except taken: Set<String>) -> [JSONValue] {
+    guard service.original == nil, service.field["container_name"] == nil else { return [] }
+    let general = nameServices(of: service)[0]
+    return (0..<min(service.replicas, 32)).compactMap { index -> JSONValue? in
+      let host = "\(project.name)-\(service.name)-\(index + 1)"
+      guard let name = ObjectName.service(forHost: host), !taken.contains(name) else {
+        return .none
+      }
+      let selector: JSONValue = indexLabel(of: service).map { [$0: .text(index)] } ?? [:]
+      return general.merging(["metadata": ["name": .string(name)], "spec": ["selector": selector]])
     }
   }
 

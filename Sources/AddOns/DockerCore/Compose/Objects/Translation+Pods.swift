@@ -1,6 +1,7 @@
 import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 extension Translation {
   public func podTemplate(of service: Service) -> JSONValue {
@@ -29,7 +30,7 @@ extension Translation {
 
   var nodeSelector: JSONValue { .filled(["kubernetes.io/hostname": .text(node?.name)]) }
 
-  func image(of service: Service) -> String {
+  public func image(of service: Service) -> String {
     service.image ?? "\(project.name)-\(service.objectName)"
   }
 
@@ -49,12 +50,31 @@ extension Translation {
     return .filled(fields, and: service.settings.container)
   }
 
+  /// Returns the label that numbers the service's pods, if they are numbered.
+  func indexLabel(of service: Service) -> String? {
+    if project.isJob(service) {
+      return service.replicas > 1 ? "batch.kubernetes.io/job-completion-index" : nil
+    }
+    return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
+  }
+
+  /// Returns the workload with the settings that `compose exec` and `run` need. They are not part
+  /// of its version, so that they do not replace the containers of an earlier release.
+  public func controllableWorkload(of service: Service) -> JSONValue {
+    let workload = workload(of: service)
+    let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
+    var variables = [ContainerControl.anyUserVariable: "1"]
+    if service.awaitsAttach { variables[ContainerControl.awaitAttachVariable] = "1" }
+    let changed = container.merging([
+      "env": .array(container.at("env").elements + JSONValue.namedValues(variables).elements),
+      "stdinOnce": .flag(service.awaitsAttach),
+    ])
+    return workload.merging(["spec": ["template": ["spec": ["containers": [changed]]]]])
+  }
+
   private func environment(of service: Service) -> JSONValue {
     let variables = JSONValue.namedValues(service.environment.mapValues(Self.literal))
-    guard service.isIndexed else { return variables }
-    let label =
-      project.isJob(service)
-      ? "batch.kubernetes.io/job-completion-index" : "apps.kubernetes.io/pod-index"
+    guard service.isIndexed, let label = indexLabel(of: service) else { return variables }
     let index: JSONValue = [
       "name": .string(PodVolumes.indexVariable),
       "valueFrom": ["fieldRef": ["fieldPath": .string("metadata.labels['\(label)']")]],

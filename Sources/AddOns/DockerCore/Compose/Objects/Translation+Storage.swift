@@ -1,6 +1,7 @@
 import Base
 public import JSON
 import KubeClientCore
+import Objects
 
 extension Translation {
   var volumes: [Volume] {
@@ -13,6 +14,7 @@ extension Translation {
       labels[Mark.anonymous] = volume.owner
       var annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
       if volume.hasReplicaDirectories { annotations[Mark.replicaDirectories] = "true" }
+      if hasUnlimitedVolumes { annotations[VolumeOrder.unlimitedAnnotation] = "true" }
       let fields: JSONValue = [
         "metadata": .filled(["annotations": .dictionary(annotations)]),
         "spec": [

@@ -11,6 +11,8 @@ public struct Translation: Sendable {
   /// All pods go to this node, which has the files of bind mounts and gets the published ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
+  /// Whether new local volumes can grow beyond that size, as Docker's do.
+  public var hasUnlimitedVolumes = false
   /// A volume is made where its seeding pod runs, and this pod affinity says where that may be.
   public var seedAffinity = JSONValue.null
 
@@ -31,10 +33,12 @@ public struct Translation: Sendable {
 
   /// These must be there before the first pod starts.
   public var supportingObjects: [JSONValue] {
-    fileObjects
-      + project.services.flatMap {
-        nameServices(of: $0) + [portService(of: $0), policy(of: $0)].compactMap(\.self)
-      }
+    let network = project.services.flatMap {
+      nameServices(of: $0) + [portService(of: $0), policy(of: $0)].compactMap(\.self)
+    }
+    let taken = Set(network.map(\.name))
+    return fileObjects + network
+      + project.services.flatMap { containerServices(of: $0, except: taken) }
   }
 
   /// These labels select the service's pods.
@@ -50,15 +54,29 @@ public struct Translation: Sendable {
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
     let version = ObjectName.digest((isJob ? spec : template).text())
     let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
-    var annotations = nameAnnotations(service.name)
-    annotations[Mark.imageVolumes] = service.imageVolumes.map { JSONValue.texts($0).text() }
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
     let workload = object(
       isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
-      ["metadata": ["annotations": .dictionary(annotations)], "spec": spec])
+      ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
     return JSONMergePatch.apply(
       ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
+  }
+
+  /// Records what `start` and `stop` need, so that they work without the Compose file.
+  private func annotations(of service: Service) -> [String: String] {
+    var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
+    { $1 }
+    let conditions = service.dependencies.filter(\.isRequired).map {
+      (ObjectName.label($0.service), $0.condition.rawValue)
+    }
+    annotations[Mark.dependencies] = JSONValue.dictionary(
+      Dictionary(conditions) { first, _ in first }
+    ).text()
+    annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.patienceSeconds) }
+    annotations[Mark.restarts] = service.restart == .always ? "true" : nil
+    annotations[Mark.oneOff] = service.original
+    return annotations
   }
 
   private func serverSpec(of service: Service, _ template: JSONValue) -> JSONValue {
@@ -85,7 +103,12 @@ public struct Translation: Sendable {
       "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
       "template": JSONMergePatch.apply(restarts, to: template),
     ]
-    return service.isIndexed ? spec.merging(["completionMode": "Indexed"]) : spec
+    guard service.replicas > 1 else { return spec }
+    // One replica's failure must not end the others.
+    return spec.merging([
+      "completionMode": "Indexed", "backoffLimit": .whole(Int32.max),
+      "backoffLimitPerIndex": .whole(service.retries),
+    ])
   }
 
   var projectLabels: [String: String] { [Mark.project: project.name] }

@@ -36,7 +36,8 @@ public struct BuiltImages: Sendable {
 
   private static func key(_ build: Build) -> String {
     let settings: JSONValue = [
-      .string(build.context), .string(build.dockerfile), .dictionary(build.arguments),
+      .string(build.context), .string(build.inlineDockerfile ?? build.dockerfile),
+      .dictionary(build.arguments),
       .text(build.target),
     ]
     return ObjectName.digest(settings.text())

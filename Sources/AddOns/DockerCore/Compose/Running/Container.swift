@@ -1,5 +1,6 @@
 public import JSON
 import KubeClientCore
+import Objects
 
 /// The one container of a service's pod, as its node reports it.
 public struct Container: Hashable, Sendable {
@@ -12,8 +13,13 @@ public struct Container: Hashable, Sendable {
   public let isFinished: Bool
   public let isLeaving: Bool
   let version: String?
-  private let spec: JSONValue
-  private let hostAddress: String
+  /// Whether the pod has `ContainerControl.stopAnnotation`.
+  public let isHeld: Bool
+  /// Whether the container has failed repeatedly, and the node is waiting to restart it.
+  let isBackingOff: Bool
+  let imageID: String
+  let spec: JSONValue
+  let hostAddress: String
 
   public enum State: Hashable, Sendable {
     case waiting(reason: String)
@@ -38,6 +44,11 @@ public struct Container: Hashable, Sendable {
     isFinished = ["Succeeded", "Failed"].contains(status["phase"]?.string)
     restarts = Int(status["containerStatuses"]?[0]?["restartCount"]?.int64 ?? 0)
     state = Self.state(status)
+    isHeld = object.annotation(ContainerControl.stopAnnotation) != nil
+    let own = status["containerStatuses"]?[0] ?? [:]
+    (isBackingOff, imageID) = (
+      own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""
+    )
     spec = object["spec"]?["containers"]?[0] ?? [:]
     hostAddress = status["hostIP"]?.string ?? ""
   }
@@ -66,6 +77,19 @@ public struct Container: Hashable, Sendable {
     if case .stuck = state { true } else { false }
   }
 
+  public var isRunning: Bool {
+    if case .running = state { true } else { false }
+  }
+
+  /// Whether commands can choose their user.
+  public var allowsAnyUser: Bool {
+    spec.at("env").elements.contains { $0["name"]?.string == ContainerControl.anyUserVariable }
+  }
+
+  public var exitCode: Int? {
+    if case .exited(let code) = state { code } else { nil }
+  }
+
   public var hasRun: Bool {
     switch state {
     case .running, .exited: true
@@ -81,31 +105,5 @@ public struct Container: Hashable, Sendable {
     case .running(let isReady): isReady ? "running (healthy)" : "running (not healthy)"
     case .exited(let code): "exited (\(code))"
     }
-  }
-
-  /// Returns the table of `compose ps`. The project's Services tell the node ports.
-  public static func table(_ containers: [Container], services: [JSONValue]) -> [[String]] {
-    let rows = containers.map { container in
-      [
-        container.pod, container.service, container.spec["image"]?.string?.cut(at: "@").head ?? "",
-        container.statusText, String(container.restarts),
-        container.ports(services).joined(separator: ", "),
-      ]
-    }
-    return [["NAME", "SERVICE", "IMAGE", "STATUS", "RESTARTS", "PORTS"]] + rows
-  }
-
-  private func ports(_ services: [JSONValue]) -> [String] {
-    func text(_ port: JSONValue, at address: String, outer: String, inner: String) -> String? {
-      guard let published = port[outer]?.int64, let target = port[inner]?.int64 else { return nil }
-      return "\(address):\(published)->\(target)/\(port["protocol"]?.string?.lowercased() ?? "tcp")"
-    }
-    let fixed = (spec["ports"]?.array ?? []).compactMap {
-      text($0, at: $0["hostIP"]?.string ?? "0.0.0.0", outer: "hostPort", inner: "containerPort")
-    }
-    let chosen = services.filter { $0.label(Mark.service) == service }
-      .flatMap { $0["spec"]?["ports"]?.array ?? [] }
-      .compactMap { text($0, at: hostAddress, outer: "nodePort", inner: "port") }
-    return fixed + chosen
   }
 }

@@ -1,11 +1,13 @@
 public import JSON
 import KubeClientCore
 
-/// A state of a service that `up` waits for.
+/// A state of a service that a command waits for.
 public struct Goal: Sendable {
-  public let service: Service
+  /// The service's object name.
+  public let service: String
   private let condition: Dependency.Condition
-  private let version: String?
+  private let workload: JSONValue
+  private let replicas: Int
 
   public enum Progress: Hashable, Sendable {
     case waiting(String)
@@ -16,30 +18,41 @@ public struct Goal: Sendable {
 
   /// Only pods of this version of the workload count.
   public init(_ condition: Dependency.Condition, of service: Service, workload: JSONValue) {
-    self.service = service
-    self.condition = condition
-    version = workload.label(Mark.version)
+    (self.service, self.condition, self.workload, replicas) = (
+      service.objectName, condition, workload, service.replicas
+    )
   }
 
-  /// A health check bounds the wait for health by its own times.
+  public init(_ condition: Dependency.Condition, of existing: ServiceWorkload) {
+    (service, self.condition, workload, replicas) = (
+      existing.address.name, condition, existing.object, existing.replicas
+    )
+  }
+
+  private var hasCheck: Bool {
+    workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"] != nil
+  }
+
+  /// The time for which the health check may fail.
   public var patience: Duration? {
-    condition == .healthy ? service.healthCheck.map { .seconds($0.patienceSeconds) } : nil
+    guard condition == .healthy, hasCheck else { return nil }
+    return workload.annotation(Mark.healthSeconds).flatMap { Int32($0) }.map { .seconds($0) }
   }
 
   public var word: String {
     switch condition {
     case .started: "started"
-    case .healthy: "healthy"
+    case .healthy: hasCheck ? "healthy" : "running"
     case .completed: "completed"
     }
   }
 
   public func progress(_ containers: [Container]) -> Progress {
     let own = containers.filter {
-      $0.service == service.objectName && $0.version == version && !$0.isLeaving
+      $0.service == service && $0.version == workload.label(Mark.version) && !$0.isLeaving
     }
     let met = own.filter(meets)
-    if met.count >= service.replicas {
+    if met.count >= replicas {
       let exited = condition == .healthy ? met.count(where: \.isFinished) : 0
       if exited == 0 { return .reached(word) }
       return .reached(
@@ -48,21 +61,28 @@ public struct Goal: Sendable {
     let behind = own.filter { !meets($0) }
     for container in behind {
       if case .stuck(let reason) = container.state { return .failed(reason) }
+      let cannotBecomeHealthy =
+        container.isBackingOff || container.isFinished && container.exitCode == 0
+      if condition == .healthy, cannotBecomeHealthy { return .failed(container.statusText) }
     }
+    let retries =
+      workload.at("spec", "backoffLimitPerIndex").int64 ?? workload.at("spec", "backoffLimit").int64
     let ended = behind.filter(\.isFinished)
-    if let last = ended.last, ended.count > service.retries ?? .max {
-      return .failed(last.statusText)
-    }
+    if let last = ended.last, ended.count > retries ?? .max { return .failed(last.statusText) }
     return .waiting(behind.first?.statusText ?? "no pod has been created")
   }
 
   private func meets(_ container: Container) -> Bool {
     switch condition {
-    case .started: container.hasRun
-    case .completed: container.state == .exited(code: 0)
+    // A Deployment keeps the pods that a node shutdown has ended.
+    case .started:
+      container.hasRun && !container.isHeld
+        && !(container.isFinished && workload["spec"]?["replicas"] != nil)
+    case .completed: container.exitCode == 0
     case .healthy:
       container.state == .running(isReady: true)
-        || container.isFinished && container.state == .exited(code: 0) && service.healthCheck == nil
+        || container.isFinished && container.exitCode == 0 && !hasCheck
+          && workload["spec"]?["replicas"] == nil
     }
   }
 }

@@ -1,8 +1,10 @@
 import Base
 public import JSON
 import KubeClientCore
+import Objects
 
-/// Gives each `VOLUME` of the services' images an anonymous volume, as Docker does.
+/// Gives each `VOLUME` of the services' images an anonymous volume, and applies their
+/// `HEALTHCHECK`, as Docker does.
 ///
 /// Only a node can pull an image with the cluster's mirrors and credentials. So a short-lived pod
 /// runs the image, and its node reports the paths in the pod's status.
@@ -19,6 +21,14 @@ public struct ImageVolumes: Sendable {
     self.translation = translation
     self.inventory = inventory
     self.recreates = recreates
+    for (index, service) in translation.project.services.enumerated()
+    where !recreates && [nil, .onFailure(retries: nil)].contains(service.restart) {
+      let existing = workload(of: service)
+      let isGuessed =
+        existing["spec"]?["replicas"] != nil && existing.annotation(Mark.restarts) == nil
+        && runningPod(of: service) != nil
+      self.translation.project.services[index].keepsDeployment = isGuessed
+    }
   }
 
   /// One service for each image that must be inspected. The image of a container that keeps running
@@ -26,7 +36,9 @@ public struct ImageVolumes: Sendable {
   public func servicesToInspect() throws(Finding) -> [Service] {
     var services: [Service] = []
     for service in translation.project.services where service.replicas > 0 {
-      if let paths = recordedPaths(of: service), keepsRunning(try mounting(paths, in: service)) {
+      if let report = ImageReport(workload: workload(of: service)),
+        keepsRunning(try mounting(report, in: service))
+      {
         continue
       }
       services.append(service)
@@ -36,15 +48,17 @@ public struct ImageVolumes: Sendable {
 
   /// Returns the pod that inspects the service's image. It has the service's settings, so that
   /// admission treats both alike, but none of its mounts, ports or resource requests.
-  public func inspectionPod(for service: Service) -> JSONValue {
+  public func inspectionPod(for service: Service, pulls: Bool = false) -> JSONValue {
     let spec = translation.podTemplate(of: service).at("spec")
     let container = (spec.at("containers")[0] ?? [:]).merging([
       "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
-      "readinessProbe": .null, "env": [["name": "KEELSON_REPORT_IMAGE_VOLUMES", "value": "1"]],
+      "readinessProbe": .null,
+      "env": [["name": .string(ContainerControl.inspectVariable), "value": "2"]],
       "resources": ["requests": ["cpu": "0", "memory": "0"]],
     ])
     let changes: JSONValue = [
-      "containers": [container], "volumes": .null, "restartPolicy": "Never",
+      "containers": [container.merging(pulls ? ["imagePullPolicy": "Always"] : [:])],
+      "volumes": .null, "restartPolicy": "Never",
       "terminationGracePeriodSeconds": 1,
     ]
     return translation.object(
@@ -52,23 +66,18 @@ public struct ImageVolumes: Sendable {
       ["spec": spec.merging(changes)])
   }
 
-  /// Returns the paths in an inspection pod's status, or nil if its node has reported none yet.
-  public static func reportedPaths(in pod: JSONValue) -> [String]? {
-    let status = pod.at("status", "containerStatuses")[0] ?? [:]
-    // A host process has no image.
-    if status["imageID"] == "", !status.at("state", "terminated").isNull { return [] }
-    let paths = status.at("volumeMounts").elements.compactMap { $0["mountPath"]?.string }
-    guard !paths.isEmpty else { return nil }
-    return Set(paths.map { FilePath.resolve($0, in: "/") }).sorted().filter { path in
-      path.split(byte: "/").first.map { !["dev", "proc", "sys"].contains($0) } ?? false
-    }
-  }
-
-  /// Adds the mounts to the services. `inspected` has the paths by image.
-  public mutating func mount(_ inspected: [String: [String]]) throws(Finding) {
+  /// Adds the mounts to the services. `inspected` has the reports by image.
+  public mutating func mount(_ inspected: [String: ImageReport]) throws(Finding) {
     for (index, service) in translation.project.services.enumerated() {
-      let recorded = recordedPaths(of: service)
-      let mounted = try mounting(inspected[service.image ?? ""] ?? recorded, in: service)
+      let recorded = ImageReport(workload: workload(of: service))
+      var report = inspected[service.image ?? ""] ?? recorded
+      var mounted = try mounting(report, in: service)
+      // Earlier releases ignored the image's check. Adding it is no reason to replace a container.
+      report?.healthCheck = .null
+      let unchecked = try mounting(report, in: service)
+      if recorded?.healthCheck.isNull != false, !keepsRunning(mounted), keepsRunning(unchecked) {
+        mounted = unchecked
+      }
       if let message = sharingProblem(of: mounted) {
         guard keepsRunning(service), inventory.replicas(of: service) > 1 else {
           throw service.field.refusal(message)
@@ -119,10 +128,11 @@ public struct ImageVolumes: Sendable {
       ))
   }
 
-  /// `paths` is nil if the image's volumes are unknown.
-  private func mounting(_ paths: [String]?, in service: Service) throws(Finding) -> Service {
+  /// `report` is nil if the image's settings are unknown.
+  private func mounting(_ report: ImageReport?, in service: Service) throws(Finding) -> Service {
     var mounted = service
-    mounted.imageVolumes = paths
+    mounted.imageReport = report
+    mounted.healthCheck = try HealthCheck(of: service.field, image: report?.healthCheck ?? .null)
     mounted.mounts.removeAll { $0.source == .scratch }
     let scratch = service.mounts.filter { $0.source == .scratch }
     for mount in try translation.project.inheritedMounts(of: service)
@@ -133,7 +143,7 @@ public struct ImageVolumes: Sendable {
       mount.source = .volume(.anonymous(at: mount.target, of: service))
       mounted.mounts.append(mount)
     }
-    for path in paths ?? [] where !mounted.covers(path) {
+    for path in report?.volumes ?? [] where !mounted.covers(path) {
       let volume = Volume.anonymous(at: path, of: service)
       mounted.mounts.insert(Mount(source: .volume(volume), target: path, copiesImage: true), at: 0)
     }
@@ -152,18 +162,9 @@ public struct ImageVolumes: Sendable {
     inventory.workload(of: service).flatMap { inventory.objects[$0] } ?? [:]
   }
 
-  private func recordedPaths(of service: Service) -> [String]? {
-    guard let text = workload(of: service).annotation(Mark.imageVolumes) else { return nil }
-    do {
-      return try JSONValue(parsing: Bytes(text)).array?.compactMap(\.string)
-    } catch {
-      // Someone has edited the annotation, so the image is inspected again.
-      return nil
-    }
-  }
-
   private func keepsRunning(_ service: Service) -> Bool {
     !recreates && runningPod(of: service) != nil
+      && workload(of: service).annotation(Mark.outdated) == nil
       && workload(of: service).label(Mark.version)
         == translation.workload(of: service).label(Mark.version)
   }

@@ -1,5 +1,6 @@
 public import JSON
 public import KubeClientCore
+public import Objects
 
 /// The objects in a project's namespace, and what `up` and `down` must do about them.
 public struct Inventory: Sendable {
@@ -34,8 +35,8 @@ public struct Inventory: Sendable {
     }
   }
 
-  /// Whether the project has a Deployment or a StatefulSet.
-  public var hasServer: Bool { !owned { address, _ in address.apiVersion == "apps/v1" }.isEmpty }
+  /// Whether the project has an active Deployment or StatefulSet.
+  public var hasServer: Bool { workloads.contains { !$0.isJob && $0.isActive } }
 
   public func has(_ object: JSONValue) -> Bool {
     ObjectAddress(of: object).map(objects.keys.contains) ?? false
@@ -82,11 +83,25 @@ public struct Inventory: Sendable {
       guard let new = wanted[address] else { return true }
       guard Self.workloadKinds.contains(address.kind) else { return false }
       let own = containers[service] ?? []
-      if recreating || own.contains(where: \.isStuck) { return true }
-      if address.kind == "Job", own.allSatisfy(\.isFinished) { return true }
+      if recreating || found.annotation(Mark.outdated) != nil || own.contains(where: \.isStuck) {
+        return true
+      }
+      if address.kind == "Job",
+        found.annotation(Mark.stopped) != nil || own.allSatisfy(\.isFinished)
+      {
+        return true
+      }
       // The rolling update of a StatefulSet would wait forever for an unhealthy pod.
       return address.kind != "Deployment" && new.label(Mark.version) != found.label(Mark.version)
     }
+  }
+
+  /// Returns the existing claim's storage request, and whether the claim has no size limit.
+  public func size(ofClaim claim: JSONValue) -> (request: Quantity, isUnlimited: Bool)? {
+    guard let found = ObjectAddress(of: claim).flatMap({ objects[$0] }),
+      let request = Quantity(json: found.at("spec", "resources", "requests", "storage"))
+    else { return nil }
+    return (request, found.annotation(VolumeOrder.unlimitedAnnotation) == "true")
   }
 
   /// Returns the objects of services that the files no longer have.

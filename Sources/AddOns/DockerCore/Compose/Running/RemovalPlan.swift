@@ -9,16 +9,31 @@ public struct RemovalPlan: Sendable {
   /// Messages about the objects that are kept.
   public private(set) var notes: [String] = []
 
-  /// Plans the removal of single services, given by their object names. Their volumes stay.
-  public init(services: [String], in inventory: Inventory) {
-    removals = inventory.owned { _, found in services.contains(found.label(Mark.service) ?? "") }
+  /// Plans the removal of single services, given by their object names. Named volumes stay.
+  public init(services: [String], in inventory: Inventory, withAnonymousVolumes: Bool = false) {
+    let others = inventory.workloads.filter { !services.contains($0.address.name) }
+    let used = Set(
+      others.flatMap { $0.object.at("spec", "template").mountedObjects(in: inventory.project) })
+    removals = inventory.owned { address, found in
+      let owner = withAnonymousVolumes && !used.contains(address) ? found.anonymousVolumeOwner : nil
+      return services.contains(found.label(Mark.service) ?? owner ?? "")
+    }
   }
 
   /// Plans the removal of the declared objects, or of the whole project if `declared` is nil.
   public init(
     _ declared: Declarations?, in inventory: Inventory, withVolumes: Bool, withOrphans: Bool
   ) {
-    let services = withOrphans ? nil : declared?.services
+    let oneOffs = inventory.workloads.filter(\.isOneOff)
+    let services =
+      withOrphans
+      ? nil
+      : declared.map { declared in
+        declared.services
+          + oneOffs.filter {
+            !$0.isActive || declared.services.contains($0.object.annotation(Mark.oneOff) ?? "")
+          }.map(\.name)
+      }
     let orphans = inventory.owned { address, found in
       Inventory.workloadKinds.contains(address.kind) && !found.isNamed(in: services)
     }

@@ -1,0 +1,173 @@
+import Base
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Objects
+
+extension ProjectClient {
+  /// Stops services before those that they depend on.
+  public func stop(_ workloads: [ServiceWorkload]) async throws {
+    for group in ServiceWorkload.inStartOrder(workloads.filter(\.isActive)).reversed() {
+      try await concurrently(group) { workload in
+        let exited = try await hold(workload)
+        try await client.perform(workload.stopping(after: exited))
+        _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
+        tell("\(workload.name) stopped")
+      }
+    }
+  }
+
+  /// Starts services in dependency order. `all` contains the services that they wait for.
+  public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
+    for group in ServiceWorkload.inStartOrder(workloads) {
+      try await concurrently(group) { workload in
+        for other in all {
+          guard let condition = workload.dependencies[other.address.name], condition != .started
+          else { continue }
+          try await reach(Goal(condition, of: other), at: other.name)
+        }
+        try await start(workload)
+      }
+    }
+  }
+
+  /// Restarts running containers in their pods, so that they keep their IP addresses.
+  public func restart(_ workloads: [ServiceWorkload]) async throws {
+    for group in ServiceWorkload.inStartOrder(workloads) {
+      try await concurrently(group) { workload in
+        guard workload.isActive else { return try await start(workload) }
+        try await release(hold(workload), of: workload)
+        try await reach(Goal(.started, of: workload), at: workload.name)
+      }
+    }
+  }
+
+  private func start(_ workload: ServiceWorkload) async throws {
+    if workload.isActive {
+      try await release(workload.containers, of: workload)
+    } else {
+      if workload.isJob { try await remove([workload.address]) }
+      try await client.perform(workload.starting)
+    }
+    try await reach(Goal(.started, of: workload), at: workload.name)
+  }
+
+  /// Has the nodes stop the containers without restarting them, and returns their final states.
+  private func hold(_ workload: ServiceWorkload) async throws -> [Container] {
+    for container in workload.containers where !container.isFinished {
+      try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
+    }
+    let names = workload.containers.map(\.pod)
+    var patient = self
+    patient.timeout = .seconds(graceSeconds ?? workload.graceSeconds) + .seconds(60)
+    return try await patient.wait(for: workload, toBe: "stopped") {
+      !names.contains($0.pod) || !$0.isRunning && ($0.isHeld || $0.isFinished)
+    }
+  }
+
+  /// Lets held containers start again. An interrupted command can also leave such containers.
+  func release(_ containers: [Container], of workload: ServiceWorkload) async throws {
+    let held = containers.filter { $0.isHeld && !$0.isFinished }
+    guard !held.isEmpty else { return }
+    for container in held { try await annotate(container, stop: .null) }
+    _ = try await wait(for: workload, toBe: "restarted") { current in
+      current.isStuck || current.isRunning || current.isFinished
+        || !held.contains { ($0.pod, $0.restarts) == (current.pod, current.restarts) }
+    }
+  }
+
+  private func annotate(_ container: Container, stop: JSONValue) async throws(APIFailure) {
+    do {
+      try await client.patch(
+        path(of: container),
+        merging: ["metadata": ["annotations": [ContainerControl.stopAnnotation: stop]]])
+    } catch {
+      guard error.status == 404 else { throw error }
+    }
+  }
+
+  private func wait(
+    for workload: ServiceWorkload, toBe state: String, until holds: (Container) -> Bool
+  ) async throws -> [Container] {
+    let pods = try await client.wait(
+      for: path("pods", of: [workload.address.name]), within: timeout
+    ) { $0.map(Container.init).allSatisfy(holds) }
+    guard let pods else {
+      throw Finding(
+        at: workload.name,
+        "timed out waiting for the containers to be \(state); "
+          + "check that their node is ready and runs this version of Keelson")
+    }
+    return pods.map(Container.init)
+  }
+
+  /// Waits for the container of `compose run` to finish.
+  public func exitCode(of workload: ServiceWorkload) async throws -> Int {
+    let container = try await wait(for: workload, toBe: "finished", until: \.isFinished).first
+    guard let code = container?.exitCode else {
+      throw Finding(at: workload.name, container?.statusText ?? "the container was deleted")
+    }
+    return code
+  }
+
+  // MARK: - Goals
+
+  /// Waits for a goal. An error starts with `place`.
+  func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
+    let progress = try await progress(of: goal, within: goal.patience ?? timeout) {
+      if case .waiting = $0 { false } else { true }
+    }
+    switch progress {
+    case .reached(let state): tell("\(name ?? place) \(state)")
+    case .failed(let reason): throw Finding(at: place, "not \(goal.word): \(reason)")
+    case .waiting(let state):
+      throw Finding(
+        at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
+    }
+  }
+
+  /// Waits until the services are healthy or running, and fails as soon as one of them fails.
+  public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
+    try await concurrently(workloads) { workload in
+      let goal = Goal(.healthy, of: workload)
+      // A container that fails at once is reported as running first.
+      let early = try await progress(of: goal, within: .seconds(1)) {
+        if case .failed = $0 { true } else { false }
+      }
+      if case .failed(let reason) = early {
+        throw Finding(at: workload.name, "not \(goal.word): \(reason)")
+      }
+      try await reach(goal, at: workload.name)
+    }
+    // A service may have failed while another was still starting.
+    let containers = try await client.list(path("pods", of: [])).map(Container.init)
+    for goal in workloads.map({ Goal(.healthy, of: $0) }) {
+      if case .failed(let reason) = goal.progress(containers) {
+        throw Finding(at: goal.service, "not \(goal.word): \(reason)")
+      }
+    }
+  }
+
+  private func progress(
+    of goal: Goal, within limit: Duration, until isFinal: (Goal.Progress) -> Bool
+  ) async throws -> Goal.Progress {
+    var progress = goal.progress([])
+    _ = try await client.wait(for: path("pods", of: [goal.service]), within: min(limit, timeout)) {
+      progress = goal.progress($0.map(Container.init))
+      return isFinal(progress)
+    }
+    try Task.checkCancellation()
+    return progress
+  }
+}
+
+/// Runs a task for each item. The first error cancels the others.
+func concurrently<Item: Sendable>(
+  _ items: [Item], _ body: @escaping @Sendable (Item) async throws -> Void
+) async throws {
+  try await withThrowingTaskGroup(of: Void.self) { group in
+    for item in items { group.addTask { try await body(item) } }
+    while try await group.next() != nil {}
+  }
+}

@@ -1,0 +1,79 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// Rewrites a service in `LongSyntax` as `docker compose config` prints it: with typed values, and
+/// with the defaults filled in.
+enum CanonicalSyntax {
+  private typealias Conversion = @Sendable (Field) throws -> JSONValue
+
+  /// The conversions for paths that are separated by spaces. `*` is each member or element.
+  private static let conversions: [(paths: String, convert: Conversion)] = [
+    (
+      "expose.* environment.* labels.* annotations.* sysctls.* build.args.* deploy.labels.* group_add.* ports.*.published",
+      { .string(try $0.text()) }
+    ),
+    ("command entrypoint", { .array(try $0.words().map(JSONValue.string)) }),
+    ("init privileged read_only stdin_open tty", { .bool(try $0.boolean()) }),
+    ("scale deploy.replicas healthcheck.retries ports.*.target", { .whole(try $0.integer()) }),
+    (
+      "mem_limit mem_reservation memswap_limit shm_size deploy.resources.*.memory volumes.*.tmpfs.size",
+      { .string(String(try $0.bytes())) }
+    ),
+    ("cpus deploy.resources.*.cpus", { try JSONValue(parsing: Bytes($0.text())) }),
+    (
+      "healthcheck.interval healthcheck.timeout healthcheck.start_period healthcheck.start_interval",
+      duration
+    ),
+    ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", duration),
+    ("healthcheck.test", { $0.json.string == nil ? $0.json : ["CMD-SHELL", $0.json] }),
+    ("ports.*", { filling($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
+    ("depends_on.*", { filling($0, with: ["condition": "service_started", "required": true]) }),
+    (
+      "build",
+      { filling($0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:]) }
+    ),
+    (
+      "secrets.*",
+      {
+        filling($0, with: ["target": .string("/run/secrets/" + (try $0.required("source").text()))])
+      }
+    ),
+    (
+      "extra_hosts",
+      { .texts(try $0.members.flatMap { host in try host.texts().map { "\(host.name)=\($0)" } }) }
+    ),
+  ]
+
+  static func service(_ field: Field) -> Field {
+    conversions.reduce(field) { service, rule in
+      rule.paths.split(byte: " ").reduce(service) {
+        apply(rule.convert, to: $0, at: $1.split(byte: ".")[...])
+      }
+    }
+  }
+
+  /// An invalid value stays as it is, and is reported where it is read.
+  private static func apply(_ convert: Conversion, to field: Field, at path: ArraySlice<Substring>)
+    -> Field
+  {
+    guard let name = path.first else {
+      return field.isNull ? field : (try? field.with(convert(field))) ?? field
+    }
+    func child(_ field: Field) -> Field {
+      name == "*" || name == field.name ? apply(convert, to: field, at: path.dropFirst()) : field
+    }
+    switch field.content {
+    case .scalar: return field
+    case .list(let elements): return field.with(content: .list(elements.map(child)))
+    case .mapping(let members): return field.with(content: .mapping(members.map(child)))
+    }
+  }
+
+  private static func duration(_ field: Field) throws -> JSONValue {
+    .string(try field.duration().goText)
+  }
+  private static func filling(_ field: Field, with defaults: JSONValue) -> JSONValue {
+    defaults.merging(field.json)
+  }
+}

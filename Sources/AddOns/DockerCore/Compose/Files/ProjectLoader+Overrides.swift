@@ -1,0 +1,52 @@
+import Base
+public import JSON
+
+/// Changes that command-line flags make to a loaded document.
+extension ProjectLoader {
+  /// Returns the document with settings merged into the services that `selects` accepts.
+  public func overriding(
+    _ document: Field, with settings: JSONValue, where selects: (Field) -> Bool
+  ) throws(Finding) -> Field {
+    let members = (document["services"]?.members ?? []).filter(selects).map {
+      JSONObject.Member(name: $0.name, value: settings)
+    }
+    let written = Field(["services": .object(JSONObject(members))], name: "flags") { _ in
+      "the command line"
+    }
+    return document.merging(
+      try LongSyntax(folder: folder, home: variables.values["HOME"]).document(written))
+  }
+}
+
+extension Field {
+  /// Adds a copy of a service for `compose run`, which runs once and has none of its host names.
+  public mutating func addOneOff(named name: String, of service: String, keepsPorts: Bool)
+    throws(Finding)
+  {
+    guard var copy = self["services"]?[service] else {
+      throw (self["services"] ?? self).refusal("no such service: \(service)")
+    }
+    for key in ["container_name", "restart", "profiles"] + (keepsPorts ? [] : ["ports"]) {
+      copy[key] = nil
+    }
+    copy["deploy"]?["restart_policy"] = nil
+    copy["scale"] = with(1)
+    copy["healthcheck"] = with(["disable": true])
+    copy[Service.oneOffKey] = with(.string(service))
+    self["services"]?[name] = copy
+  }
+
+  /// Removes the mounts of Docker's socket, and returns a warning for each.
+  public mutating func removeDockerSocket() throws(Finding) -> [Finding] {
+    var warnings: [Finding] = []
+    for service in self["services"]?.members ?? [] {
+      guard let volumes = service["volumes"] else { continue }
+      let parts = Dictionary(grouping: try volumes.list()) {
+        $0.json["source"]?.string?.hasSuffix(bytes: "/docker.sock") == true
+      }
+      warnings += (parts[true] ?? []).map { $0.warning("the Docker socket is not mounted") }
+      self["services"]?[service.name]?["volumes"] = volumes.with(content: .list(parts[false] ?? []))
+    }
+    return warnings
+  }
+}

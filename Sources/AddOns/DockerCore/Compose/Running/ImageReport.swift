@@ -1,0 +1,48 @@
+import Base
+public import JSON
+import KubeClientCore
+
+/// The settings of an image that a node reports for an inspection pod.
+public struct ImageReport: Sendable {
+  /// The `VOLUME` paths.
+  let volumes: [String]
+  /// The `Healthcheck` of the image's configuration, or null.
+  var healthCheck = JSONValue.null
+  public private(set) var id = ""
+
+  public init(volumes: [String]) { self.volumes = volumes }
+
+  /// Reads an inspection pod's status. Returns nil if its node has reported nothing.
+  public init?(pod: JSONValue) {
+    let status = pod.at("status", "containerStatuses")[0] ?? [:]
+    let entries = Dictionary(grouping: status.at("volumeMounts").elements) { $0["name"] == "image" }
+      .mapValues { $0.compactMap { $0["mountPath"]?.string } }
+    // A host process has no image.
+    let isProcess = status["imageID"] == "" && !status.at("state", "terminated").isNull
+    guard let paths = isProcess ? [] : entries[true] else { return nil }
+    volumes = Set(paths.map { FilePath.resolve($0, in: "/") }).sorted().filter { path in
+      path.split(byte: "/").first.map { !["dev", "proc", "sys"].contains($0) } ?? false
+    }
+    (healthCheck, id) = (
+      JSONValue(annotation: entries[false]?.first), status["imageID"]?.string ?? ""
+    )
+  }
+
+  /// Reads the report that was recorded in a workload.
+  init?(workload: JSONValue) {
+    guard let paths = JSONValue(annotation: workload.annotation(Mark.imageVolumes)).array else {
+      return nil
+    }
+    volumes = paths.compactMap(\.string)
+    healthCheck = JSONValue(annotation: workload.annotation(Mark.imageHealthCheck))
+  }
+
+  var annotations: [String: String] {
+    [Mark.imageVolumes: JSONValue.texts(volumes).text(), Mark.imageHealthCheck: healthCheck.text()]
+  }
+}
+
+extension JSONValue {
+  /// Parses an annotation. It reads as null if it is absent, or if someone has made it invalid.
+  init(annotation text: String?) { self = (try? JSONValue(parsing: Bytes(text ?? ""))) ?? .null }
+}

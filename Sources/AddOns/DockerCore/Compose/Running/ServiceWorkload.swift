@@ -1,0 +1,158 @@
+import Base
+public import JSON
+public import KubeClientCore
+import Objects
+
+/// The existing Deployment, StatefulSet or Job of a service, with its containers. A stopped service
+/// has no pods, so that it holds no ports and stays stopped after a reboot.
+public struct ServiceWorkload: Sendable {
+  public let address: ObjectAddress
+  /// The containers of the existing pods, by name.
+  public let containers: [Container]
+  let object: JSONValue
+
+  /// The service's name as written.
+  public var name: String { object.annotation(Mark.name) ?? address.name }
+  public var isJob: Bool { address.kind == "Job" }
+  public var isOneOff: Bool { object.annotation(Mark.oneOff) != nil }
+  public var isStopped: Bool {
+    !stop.isNull && (object.at("spec", "replicas") == 0 || object.at("spec", "suspend") == true)
+  }
+  /// Whether a container runs or is going to.
+  public var isActive: Bool {
+    !isStopped && (isJob ? containers.contains { !$0.isFinished } : replicas > 0)
+  }
+
+  public var replicas: Int {
+    let spec = isStopped ? stop : object.at("spec")
+    return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
+  }
+
+  public var graceSeconds: Int {
+    Int(object.at("spec", "template", "spec", "terminationGracePeriodSeconds").int64 ?? 10)
+  }
+
+  /// The conditions that the service waits for, by the object names of the other services.
+  public var dependencies: [String: Dependency.Condition] {
+    (JSONValue(annotation: object.annotation(Mark.dependencies)).object?.strings ?? [:])
+      .compactMapValues(Dependency.Condition.init)
+  }
+
+  private var stop: JSONValue { JSONValue(annotation: object.annotation(Mark.stopped)) }
+
+  /// The containers whose pods were deleted when the service was stopped.
+  public var stoppedContainers: [Container] {
+    guard isStopped else { return [] }
+    return (stop["exits"]?.object?.members ?? []).filter { exit in
+      !containers.contains { $0.pod == exit.name }
+    }.map {
+      let status: JSONValue = ["state": ["terminated": ["exitCode": $0.value]]]
+      return Container(
+        pod: object.at("spec", "template").merging([
+          "metadata": ["name": .string($0.name)],
+          "status": ["phase": "Failed", "containerStatuses": [status]],
+        ]))
+    }
+  }
+
+  /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
+  public func checkVolumes() throws(Finding) {
+    guard ImageReport(workload: object) == nil, containers.contains(where: \.isRunning) else {
+      return
+    }
+    throw Finding(
+      at: name,
+      "the container may keep the data of the image's VOLUME paths outside of any volume; "
+        + "run `keelson compose up -d` to check")
+  }
+
+  /// Returns the write that removes the pods, and records how their containers exited.
+  public func stopping(after exited: [Container]) -> APIWrite {
+    let exits = exited.compactMap { each in
+      each.exitCode.map { JSONObject.Member(name: each.pod, value: .whole($0)) }
+    }
+    let record: JSONValue = ["replicas": .whole(replicas), "exits": .object(JSONObject(exits))]
+    return .patch(
+      address,
+      [
+        "metadata": ["annotations": [Mark.stopped: .string(record.text())]],
+        "spec": isJob ? ["suspend": true] : ["replicas": 0],
+      ])
+  }
+
+  /// The write that starts an inactive service. A Job must be deleted first.
+  public var starting: APIWrite {
+    let unmarked: JSONValue = ["metadata": ["annotations": [Mark.stopped: .null]]]
+    guard isJob else {
+      return .patch(address, unmarked.merging(["spec": ["replicas": .whole(replicas)]]))
+    }
+    let generated: JSONValue = [
+      "labels": ["controller-uid": .null, "batch.kubernetes.io/controller-uid": .null]
+    ]
+    let fields: JSONValue = [
+      "metadata": [
+        "labels": object.at("metadata", "labels"),
+        "annotations": object.at("metadata", "annotations"),
+      ],
+      "spec": object.at("spec").merging([
+        "suspend": .null, "selector": .null, "template": ["metadata": generated],
+      ]),
+    ]
+    return .create(address, fields.merging(unmarked))
+  }
+
+  /// Returns the patch that leads to `wanted` and keeps the pods, or nil if they must be replaced.
+  public func update(to wanted: JSONValue) -> APIWrite? {
+    let (old, new) = (
+      object.at("spec", "template", "spec", "containers")[0],
+      wanted.at("spec", "template", "spec", "containers")[0]
+    )
+    guard wanted.label(Mark.version) == object.label(Mark.version), old?["image"] == new?["image"]
+    else { return nil }
+    var annotations = wanted.at("metadata", "annotations").object ?? JSONObject()
+    annotations[Mark.stopped] = JSONValue.null
+    return .patch(
+      address,
+      [
+        "metadata": ["annotations": .object(annotations)],
+        "spec": isJob ? [:] : ["replicas": wanted.at("spec", "replicas")],
+      ])
+  }
+
+  /// Returns the write that makes the next `up` replace containers that run another image.
+  public func noting(pulled id: String) -> APIWrite? {
+    guard containers.contains(where: { !$0.imageID.isEmpty && $0.imageID != id }) else {
+      return nil
+    }
+    return .patch(address, ["metadata": ["annotations": [Mark.outdated: "true"]]])
+  }
+
+  /// Groups the workloads so that each depends only on those of earlier groups.
+  public static func inStartOrder(_ workloads: [Self]) -> [[Self]] {
+    var (groups, rest): ([[Self]], _) = ([], workloads)
+    while !rest.isEmpty {
+      let names = Set(rest.map(\.address.name))
+      let parts = Dictionary(grouping: rest) { names.isDisjoint(with: $0.dependencies.keys) }
+      // Services that were started from different files can form a cycle.
+      guard let ready = parts[true] else { return groups + [rest] }
+      groups.append(ready)
+      rest = parts[false] ?? []
+    }
+    return groups
+  }
+}
+
+extension Inventory {
+  /// The project's workloads, by name.
+  public var workloads: [ServiceWorkload] {
+    let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
+    let containers = Dictionary(
+      grouping: pods.sorted { ($0.pod.count, $0.pod) < ($1.pod.count, $1.pod) }, by: \.service)
+    return owned { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
+      $0.name < $1.name
+    }.map {
+      ServiceWorkload(
+        address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:])
+    }
+  }
+}

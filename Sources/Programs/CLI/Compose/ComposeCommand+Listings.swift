@@ -1,0 +1,96 @@
+import Base
+import CommandKit
+import JSON
+
+/// The Compose commands that only print.
+extension Command {
+  static let composeListingVerbs = [
+    composeList, composeLogs, composeProjects, composeTop, composePort, composeImages,
+    composeVersion,
+  ]
+
+  private static let composeList = composeVerb("ps", "List the project's containers.") { flags in
+    flags.declare(
+      "all", letter: "a", .boolean, help: "ignored; exited containers are always listed")
+    flags.declareListing(of: "pod names")
+    flags.declare("services", .boolean, help: "print only service names")
+    flags.declare(
+      "status", .repeated, help: "state to list: created, running, restarting or exited")
+    flags.declare("filter", .repeated, help: "the same as --status, written as status=STATE")
+    flags.declare("no-trunc", .boolean, help: "ignored; the output is never truncated")
+  } run: {
+    try await $0.list()
+  }
+
+  private static let composeLogs = composeVerb("logs", "Print the container logs.") { flags in
+    flags.declare(
+      "follow", letter: "f", .boolean, help: "stream the logs until all containers have exited")
+    flags.declare(
+      "tail", letter: "n", .text, default: "all",
+      help: "number of lines to show from the end of each log, or \"all\"")
+    flags.declare(
+      "since", .text, help: "show logs since a time (2026-01-02T13:23:37Z) or a duration (42m)")
+    flags.declareLogFormat(timestampsLetter: "t")
+  } run: {
+    try await $0.logs()
+  }
+
+  private static let composeProjects = composeVerb("ls", "List the running projects.", operands: "")
+  { flags in
+    flags.declare("all", letter: "a", .boolean, help: "also list stopped projects")
+    flags.declare("filter", .repeated, help: "part of the project name, written as name=TEXT")
+    flags.declareListing(of: "project names")
+  } run: {
+    try await $0.listProjects()
+  }
+
+  private static let composeTop = composeVerb("top", "List the containers' processes.") { _ in
+  } run: {
+    try await $0.listProcesses()
+  }
+
+  private static let composePort = composeVerb(
+    "port", "Print the host address of a published port.", operands: "SERVICE PORT"
+  ) { flags in
+    flags.declareIndex()
+    flags.declare("protocol", .text, default: "tcp", help: "tcp, udp or sctp")
+  } run: {
+    try await $0.printPort()
+  }
+
+  private static let composeImages = composeVerb("images", "List the containers' images.") {
+    $0.declareListing(of: "digests")
+  } run: {
+    try await $0.listImages()
+  }
+
+  private static let composeVersion = composeVerb("version", "Print the version.", operands: "") {
+    flags in
+    flags.declare("short", .boolean, help: "print only the version number")
+    flags.declare(
+      "format", letter: "f", .text, default: "pretty", help: "output format: pretty or json")
+  } run: { call in
+    let version = ProductVersion.text
+    let texts = [
+      "pretty": "Keelson Compose version \(version)",
+      "json": (["version": .string(version)] as JSONValue).text(),
+    ]
+    guard let text = texts[call.values.text("format")] else {
+      throw BadFlag("--format: expected pretty or json")
+    }
+    say(call.values.boolean("short") ? version : text)
+  }
+}
+
+extension FlagSet {
+  fileprivate mutating func declareListing(of identifiers: String) {
+    declare("quiet", letter: "q", .boolean, help: "print only \(identifiers)")
+    declare("format", .text, default: "table", help: "output format: table, json or a Go template")
+  }
+
+  mutating func declareLogFormat(timestampsLetter: Character? = nil) {
+    declare("timestamps", letter: timestampsLetter, .boolean, help: "show timestamps")
+    declare("no-color", .boolean, help: "ignored; the output is never colored")
+    declare("no-log-prefix", .boolean, help: "do not prefix lines with the pod name")
+  }
+}

@@ -1,0 +1,100 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+import KubeClientCore
+import Objects
+
+extension ComposeRun {
+  func stop() async throws {
+    let (access, workloads) = try await selection()
+    try announceStop(of: workloads)
+    try await access.stop(workloads)
+  }
+
+  func start() async throws {
+    var (access, workloads) = try await selection()
+    access.timeout = try timeout()
+    guard !workloads.isEmpty else {
+      throw CommandError("there is no container to start", advice: "run `keelson compose up -d`")
+    }
+    let all = try await access.workloads()
+    for other in ServiceWorkload.inStartOrder(all).joined().reversed() {
+      let isNeeded = workloads.contains { $0.dependencies[other.address.name] != nil }
+      if isNeeded, !workloads.contains(where: { $0.address == other.address }) {
+        workloads.append(other)
+      }
+    }
+    try await access.start(workloads, among: all)
+    if values.boolean("wait") { try await access.awaitHealth(of: workloads) }
+  }
+
+  func restart() async throws {
+    let (access, workloads) = try await selection()
+    try announceStop(of: workloads)
+    try await access.restart(workloads)
+  }
+
+  func kill() async throws {
+    var (access, workloads) = try await selection()
+    var exec = ContainerControl.Exec([])
+    exec.signal = values.text("signal").uppercased()
+    if ["SIGKILL", "KILL", "9"].contains(exec.signal) {
+      access.graceSeconds = 0
+      try announceStop(of: workloads)
+      return try await access.stop(workloads)
+    }
+    for container in workloads.flatMap(\.containers) where container.isRunning {
+      _ = try await RemoteCommand.output(
+        of: exec.words, in: access.path(of: container), by: access.client)
+    }
+  }
+
+  func remove() async throws {
+    let (access, workloads) = try await selection(withOneOffs: true)
+    let removed = workloads.filter { !$0.isActive || values.boolean("stop") }
+    guard !removed.isEmpty else { return complain("No stopped containers") }
+    if !values.boolean("force") {
+      let volumes = values.boolean("volumes") ? " with their anonymous volumes" : ""
+      try confirm(
+        "this command", which: "removes " + removed.map(\.name).joined(separator: ", ") + volumes,
+        flag: "--force")
+    }
+    try await access.down(
+      removed.map(\.address.name), withAnonymousVolumes: values.boolean("volumes"))
+  }
+
+  /// Docker would keep the containers' own files, so the difference is stated each time.
+  private func announceStop(of workloads: [ServiceWorkload]) throws {
+    for workload in workloads { try workload.checkVolumes() }
+    if workloads.contains(where: \.isActive) {
+      complain("note: only the files in volumes and bind mounts are kept")
+    }
+  }
+
+  /// Returns the workloads of the named services, or else of those that the files declare.
+  private func selection(withOneOffs: Bool = false) async throws -> (
+    ProjectClient, [ServiceWorkload]
+  ) {
+    var loader = try loader()
+    let access = try await writeAccess(to: loader.projectName())
+    let (workloads, declared) = (
+      try await access.workloads(services),
+      try loader.declarations()?.services.map(ObjectName.label)
+    )
+    for name in services
+    where declared?.contains(name) != true
+      && !workloads.contains(where: { $0.address.name == name })
+    {
+      throw CommandError(
+        "no such service: \(name)", advice: "list the services with `keelson compose ps`")
+    }
+    return (
+      access,
+      workloads.filter {
+        !services.isEmpty
+          || ($0.isOneOff ? withOneOffs : declared?.contains($0.address.name) != false)
+      }
+    )
+  }
+}

@@ -1,0 +1,168 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension ComposeRun {
+  func list() async throws {
+    let states = try values.repeated("status") + filters(on: "status")
+    guard
+      states.allSatisfy(
+        ["created", "running", "restarting", "exited", "paused", "removing", "dead"].contains)
+    else {
+      throw BadFlag("--status: expected created, running, restarting or exited")
+    }
+    let rows = try await containerRows(of: services, by: access()).filter {
+      states.isEmpty || states.contains($0["State"]?.string ?? "")
+    }
+    if values.boolean("services") { return printDistinct("Service", of: rows) }
+    if values.boolean("quiet") { return printDistinct("Name", of: rows) }
+    guard values.text("format") != "table" else { return printTable(of: rows) }
+    let lines =
+      try values.text("format") == "json"
+      ? rows.map { $0.text() }
+      : Listing(Container.listColumns, objects: rows).lines(format: values.text("format"))
+    for line in lines { say(line) }
+  }
+
+  func containerRows(of services: [String], by access: ProjectClient) async throws -> [JSONValue] {
+    let published = try await access.services()
+    return try await access.workloads(services).flatMap { workload in
+      (workload.containers + workload.stoppedContainers).map {
+        $0.listFields(of: workload, services: published)
+      }
+    }
+  }
+
+  func printTable(of containers: [JSONValue]) {
+    let rows = containers.map { row in
+      Container.listColumns.map { row[$0.key]?.string ?? row.at($0.key).text() }
+    }
+    say(TextTable.indented.text([Container.listColumns.map(\.value)] + rows), terminator: "")
+  }
+
+  func logs() async throws {
+    let access = try await access()
+    var logs = logs(of: services, by: access)
+    logs.tailLines = UInt32(values.text("tail")).map { Int($0) }
+    guard logs.tailLines != nil || values.text("tail") == "all" else {
+      throw BadFlag("--tail: expected a number of lines, or \"all\"")
+    }
+    logs.sinceTime = try values.givenText("since").map(Command.time(since:))?.rfc3339
+    let workloads = try await access.workloads(services)
+    guard !workloads.isEmpty else {
+      throw CommandError(
+        "no matching container in project \(access.name)",
+        advice: "list the containers with `keelson compose ps`")
+    }
+    if logs.sinceTime == nil {
+      try await logs.show(stopped: workloads.flatMap(\.stoppedContainers))
+    }
+    if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
+  }
+
+  func logs(of services: [String], by access: ProjectClient) -> ProjectLogs {
+    var logs = ProjectLogs(of: services, by: access) { say($0) }
+    logs.showsTimes = values.boolean("timestamps")
+    if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
+    return logs
+  }
+
+  func listProjects() async throws {
+    let (client, parts) = (try values.apiClient(loop: loop), try filters(on: "name"))
+    // Every service has a Service for its name.
+    let found = try await client.list(
+      "/api/v1/services?labelSelector=\(Mark.project),!\(SwarmMark.managed)")
+    var rows: [JSONValue] = []
+    for namespace in Set(found.map(\.namespace)).sorted() {
+      let containers = try await containerRows(
+        of: [], by: ProjectClient(client, name: namespace) { complain($0) })
+      let counts = Dictionary(
+        containers.map { ($0["State"]?.string ?? "", 1) }, uniquingKeysWith: +)
+      guard let name = containers.first?["Project"]?.string,
+        parts.isEmpty || parts.contains(where: name.contains(bytes:)),
+        values.boolean("all") || counts["exited"] != containers.count
+      else { continue }
+      rows.append([
+        "Name": .string(name),
+        "Status": .string(counts.sorted(by: <).map { "\($0)(\($1))" }.joined(separator: ", ")),
+      ])
+    }
+    try show(rows, ["Name": "NAME", "Status": "STATUS"], identifier: "Name")
+  }
+
+  func listImages() async throws {
+    let containers = try await access().workloads(services).flatMap {
+      $0.containers + $0.stoppedContainers
+    }
+    try show(containers.map(\.imageFields), Container.imageColumns, identifier: "ID")
+  }
+
+  func printPort() async throws {
+    guard values.operands.count == 2, let number = Int64(values.operands[1]) else {
+      throw BadFlag("specify a service and its container port, as in 'keelson compose port web 80'")
+    }
+    let (access, transport) = (try await access(), values.text("protocol").lowercased())
+    let ports = try await running(values.operands[0], by: access)[0].ports(access.services())
+    guard let port = ports.first(where: { ($0.target, $0.transport) == (number, transport) }) else {
+      throw CommandError("\(values.operands[0]) does not publish the port \(number)/\(transport)")
+    }
+    say("\(port.address):\(port.published)")
+  }
+
+  /// Reads `/proc`, because many images have no `ps`.
+  func listProcesses() async throws {
+    let script = #"""
+      cd /proc; for pid in [0-9]*; do
+        [ $pid != $$ ] && [ -e $pid ] || continue
+        while read -r name value _; do case $name in Uid:) user=$value;; PPid:) parent=$value;; esac; done <$pid/status
+        echo "$user $pid $parent $(tr '\0\n' '  ' <$pid/cmdline)"
+      done 2>&-
+      """#
+    let access = try await access()
+    var rows = [["SERVICE", "#", "UID", "PID", "PPID", "CMD"]]
+    var failure: (any Error)?
+    for workload in try await access.workloads(services) {
+      for (index, container) in workload.containers.filter(\.isRunning).enumerated() {
+        do {
+          let lines = try await RemoteCommand.output(
+            of: ["sh", "-c", script], in: access.path(of: container), by: access.client
+          ).split(byte: "\n")
+          rows += lines.map {
+            [workload.name, "\(index + 1)"]
+              + $0.split(byte: " ", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
+          }.filter { $0.count == 6 }
+        } catch { failure = error }
+      }
+    }
+    say(TextTable.docker.text(rows), terminator: "")
+    if let failure { throw failure }
+  }
+
+  private func filters(on key: String) throws -> [String] {
+    try values.repeated("filter").map {
+      guard let value = $0.removingPrefix(key + "=") else {
+        throw BadFlag("--filter: expected \(key)=VALUE")
+      }
+      return value
+    }
+  }
+
+  private func show(_ rows: [JSONValue], _ columns: Listing.Columns, identifier: String) throws {
+    if values.boolean("quiet") { return printDistinct(identifier, of: rows) }
+    if values.text("format") == "json" { return say(JSONValue.array(rows).text()) }
+    for line in try Listing(columns, objects: rows).lines(format: values.text("format")) {
+      say(line)
+    }
+  }
+
+  private func printDistinct(_ field: String, of rows: [JSONValue]) {
+    var seen: Set = [""]
+    for text in rows.compactMap({ $0[field]?.string }) where seen.insert(text).inserted {
+      say(text)
+    }
+  }
+}
