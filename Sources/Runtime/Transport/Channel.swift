@@ -329,7 +329,7 @@ public class Channel {
 
   /// Starts TLS on an open plaintext channel, such as a tunnel through a proxy. The delegate
   /// receives `opened` again after the handshake.
-  func startTLS(_ newSession: TLSSession) {
+  public func startTLS(_ newSession: TLSSession) {
     precondition(session == nil, "TLS is started only once")
     guard state == .open else { return }
     (session, state) = (newSession, .connecting)

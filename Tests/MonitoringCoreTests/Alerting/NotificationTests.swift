@@ -60,7 +60,7 @@ import Testing
         - {receiver: pager, repeatInterval: 3s, matchers: [{name: host, value: b}]}
         - {receiver: team, matchers: [{name: host, value: b}]}
       receivers:
-      - {name: nobody, emailConfigs: []}
+      - {name: nobody, pagerdutyConfigs: []}
       - {name: team, webhookConfigs: [{url: "http://team"}]}
       - {name: pager, webhookConfigs: [{url: "http://pager", sendResolved: false}]}
       """
@@ -69,7 +69,7 @@ import Testing
     try rig.pass(4, load: ["b": 0])
     #expect(
       rig.news == ["1: b firing", "1: a firing b firing", "4: b firing", "5: a firing b resolved"])
-    #expect(rig.complaints.map { $0.contains("emailConfigs: is not supported") } == [true])
+    #expect(rig.complaints.map { $0.contains("pagerdutyConfigs: is not supported") } == [true])
   }
 
   @Test(arguments: [("shop", 1), ("bank", 1), ("keelson-monitoring", 1), ("other", 0)])

@@ -8,7 +8,7 @@ final class RulerRig {
   private(set) var ruler = Ruler(externalURL: "http://monitor")
   /// The metric has these values, by the label `host`.
   var load: [String: Double] = [:]
-  var answer = Webhook.Answer.status(200)
+  var answer = Integration.Answer.status(200)
   private(set) var posts: [(second: Int64, body: JSONValue)] = []
   private(set) var complaints: [String] = []
   private(set) var file = Bytes()

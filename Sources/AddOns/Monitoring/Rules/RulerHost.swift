@@ -15,7 +15,7 @@ final class RulerHost {
   /// With two threads one slow group does not hold up the others.
   private let evaluators: WorkerPool
   private let writer: WorkerPool
-  private let poster: WebhookPoster
+  private let poster: NotificationSender
   private let file: String
   private let storage: StorageHost
   private let client: APIClient
@@ -35,7 +35,7 @@ final class RulerHost {
     host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
     evaluators = try WorkerPool(threads: 2)
     writer = try WorkerPool(threads: 1)
-    poster = try WebhookPoster(client: client, loop: loop)
+    poster = try NotificationSender(client: client, loop: loop)
     self.storage = storage
     self.client = client
     self.loop = loop

@@ -18,7 +18,7 @@ public struct Ruler: Core {
     /// These are all AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
-    case posted(to: Webhook, Webhook.Answer)
+    case posted(to: Integration, Integration.Answer)
     case saved
   }
 
@@ -27,7 +27,7 @@ public struct Ruler: Core {
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
     /// The text is JSON. The shell answers by `posted`.
-    case post(String, to: Webhook)
+    case post(String, to: Integration)
     /// The shell answers by `saved`, even if it has failed.
     case save(SavedAlerts)
     case complain(Complaint)

@@ -70,7 +70,10 @@ struct TemplateFunction: Sendable {
   private static let ofDocker: [String: TemplateFunction] = [
     "json": taking(1) { .text($0[0].asJSON.text()) },
     "join": taking(2) {
-      .text(try $0[0].elements().map(\.element.description).joined(separator: $0[1].asText()))
+      // Alertmanager puts the separator first, and Docker last.
+      let (list, separator) = $0[0].isText ? ($0[1], $0[0]) : ($0[0], $0[1])
+      return .text(
+        try list.elements().map(\.element.description).joined(separator: separator.asText()))
     },
     "split": taking(2) {
       let parts = try $0[0].asText().split(

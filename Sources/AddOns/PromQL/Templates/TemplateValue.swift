@@ -81,6 +81,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
 
   /// A missing label is the empty text.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
+    if let result = try method(name) { return result }
     if case .labels(let labels) = self { return .text(labels[name]) }
     if case .json(let object) = self { return TemplateValue(object[name] ?? .null) }
     guard case .record(let fields) = self, let value = fields[name] else {

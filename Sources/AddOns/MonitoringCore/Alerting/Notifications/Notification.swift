@@ -2,7 +2,7 @@ import Base
 import JSON
 import PromQL
 
-/// The news about one group of alerts for one webhook.
+/// The changes to one group of alerts for one integration.
 struct Notification {
   let groupLabels: Labels
   let firing: [Alert]
@@ -10,13 +10,13 @@ struct Notification {
   /// The time counts milliseconds since 1970.
   let time: Int64
 
-  /// Writes version 4 of Alertmanager's webhook message, or the list that its own API takes.
-  func body(for webhook: Webhook, externalURL: String) -> String {
+  /// Returns the message. Templates get their data from version 4 of Alertmanager's webhook format.
+  func body(for integration: Integration, externalURL: String) -> String {
     let alerts = firing.map { json($0, end: nil) } + resolved.map { json($0, end: time) }
-    if webhook.isAlertmanager { return JSONValue.array(alerts).text() }
-    let shown = alerts.prefix(webhook.alertsMax ?? alerts.count)
+    let alertsMax: Int? = if case .webhook(let count) = integration.format { count } else { nil }
+    let shown = alerts.prefix(alertsMax ?? alerts.count)
     let message: JSONValue = [
-      "receiver": .string(webhook.receiver),
+      "receiver": .string(integration.receiver),
       "status": firing.isEmpty ? "resolved" : "firing",
       "alerts": .array(Array(shown)),
       "groupLabels": JSONValue(labels: groupLabels),
@@ -24,10 +24,17 @@ struct Notification {
       "commonAnnotations": common(\.annotations),
       "externalURL": .string(externalURL),
       "version": "4",
-      "groupKey": .string("\(webhook.receiver):\(groupLabels.fingerprint)"),
+      "groupKey": .string("\(integration.receiver):\(groupLabels.fingerprint)"),
       "truncatedAlerts": .number(JSONNumber(Int64(alerts.count - shown.count))),
     ]
-    return message.text()
+    switch integration.format {
+    case .webhook: return message.text()
+    case .alertmanager: return JSONValue.array(alerts).text()
+    case .slack(let slack): return slack.body(for: message)
+    case .email(let email):
+      let id = Labels([(integration.key, groupLabels.fingerprint)]).fingerprint
+      return email.body(for: message, id: "\(time).\(id)", at: WallTime(milliseconds: time))
+    }
   }
 
   private func json(_ alert: Alert, end: Int64?) -> JSONValue {

@@ -1,12 +1,12 @@
 import PromQL
 
-/// Sorts the firing alerts into the outboxes of their webhooks. Times count milliseconds.
+/// Sorts the firing alerts into the outboxes of their integrations. Times count milliseconds.
 struct Notifier: Sendable {
-  /// The keys are those of the webhooks.
+  /// The keys are those of the integrations.
   private(set) var outboxes: [String: Outbox]
   private let externalURL: String
   private var routings: [Routing] = []
-  private var webhooks: [Webhook] = []
+  private var integrations: [Integration] = []
 
   /// An Alertmanager takes an alert for resolved unless it hears of it every few minutes.
   private static let alertmanagerRepeatMilliseconds: Int64 = 60_000
@@ -18,13 +18,13 @@ struct Notifier: Sendable {
     self.outboxes = outboxes
   }
 
-  var due: Int64? { webhooks.compactMap { outboxes[$0.key]?.due }.min() }
+  var due: Int64? { integrations.compactMap { outboxes[$0.key]?.due }.min() }
 
-  /// The messages for a webhook that is gone are dropped.
+  /// The messages for an integration that is gone are dropped.
   mutating func configure(_ routings: [Routing]) {
     self.routings = routings
-    webhooks = routings.flatMap(\.webhooks)
-    let keys = Set(webhooks.map(\.key))
+    integrations = routings.flatMap(\.integrations)
+    let keys = Set(integrations.map(\.key))
     outboxes = outboxes.filter { keys.contains($0.key) }
   }
 
@@ -32,17 +32,18 @@ struct Notifier: Sendable {
   mutating func update(firing: [(alert: Alert, rule: Origin)], now: Int64) -> Bool {
     var groups: [String: [Labels: Outbox.Group]] = [:]
     for (alert, rule) in firing {
-      for (webhook, route) in routings.flatMap({ $0.destinations(of: alert.labels, from: rule) }) {
+      for (integration, route) in routings.flatMap({ $0.destinations(of: alert.labels, from: rule) }
+      ) {
         let (labels, interval): (Labels, Int64?) =
-          webhook.isAlertmanager
+          integration.isAlertmanager
           ? ([:], Self.alertmanagerRepeatMilliseconds)
           : (route.groupLabels(of: alert.labels), route.repeatMilliseconds)
         let empty = Outbox.Group(repeatMilliseconds: interval)
-        groups[webhook.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
+        groups[integration.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
       }
     }
     // A configuration whose top route is wrong gets no alerts, which must not read as resolved.
-    let changes = routings.filter(\.hasRoutes).flatMap(\.webhooks).map {
+    let changes = routings.filter(\.hasRoutes).flatMap(\.integrations).map {
       outboxes[$0.key, default: Outbox()].update(
         to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)
     }
@@ -50,29 +51,35 @@ struct Notifier: Sendable {
   }
 
   mutating func posts(now: Int64) -> [Ruler.Effect] {
-    webhooks.compactMap { webhook in
-      outboxes[webhook.key]?.post(now: now).map { .post($0, to: webhook) }
+    integrations.compactMap { integration in
+      outboxes[integration.key]?.post(now: now).map { .post($0, to: integration) }
     }
   }
 
   /// Takes the end of a post. Of several failures in a row only the first is complained of.
-  mutating func finish(_ webhook: Webhook, _ answer: Webhook.Answer, now: Int64) -> Complaint? {
+  mutating func finish(_ integration: Integration, _ answer: Integration.Answer, now: Int64)
+    -> Complaint?
+  {
     func complaint(_ text: String) -> Complaint {
       Complaint(
-        origin: webhook.origin, reason: .notificationFailed, message: "\(webhook.path): \(text)")
+        origin: integration.origin, reason: .notificationFailed,
+        message: "\(integration.path): \(text)")
     }
     let reason: String
     switch answer {
-    case .status(200..<300):
-      outboxes[webhook.key]?.advance()
+    case .status(200..<300), .delivered:
+      outboxes[integration.key]?.advance()
       return nil
     case .status(let status) where Self.finalStatuses.contains(status):
-      outboxes[webhook.key]?.advance()
+      outboxes[integration.key]?.advance()
       return complaint("the webhook returned HTTP status \(status); the notification was dropped")
+    case .rejected(let reason):
+      outboxes[integration.key]?.advance()
+      return complaint("\(reason); the notification was dropped")
     case .status(let status): reason = "the webhook returned HTTP status \(status)"
     case .failure(let text): reason = text
     }
-    let isFirst = outboxes[webhook.key]?.fail(now: now) == true
+    let isFirst = outboxes[integration.key]?.fail(now: now) == true
     return isFirst ? complaint("\(reason); the notification will be retried") : nil
   }
 }

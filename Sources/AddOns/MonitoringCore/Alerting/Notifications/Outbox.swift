@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// Remembers what one webhook has been told, and holds the messages that it has yet to take.
+/// Remembers what one integration has been told, and holds the messages that it has yet to take.
 ///
 /// Messages are posted one at a time and in order, so an alert never resolves before it has fired.
 /// Times count milliseconds since 1970.
@@ -36,23 +36,23 @@ struct Outbox: Sendable {
   /// Queues a message for each group that differs from what was told, or is to be repeated.
   /// Returns whether anything has changed that a restart must know.
   mutating func update(
-    to present: [Labels: Group], for webhook: Webhook, externalURL: String, now: Int64
+    to present: [Labels: Group], for integration: Integration, externalURL: String, now: Int64
   ) -> Bool {
-    // A webhook that is down would only collect repetitions.
+    // An integration that is down would only collect repetitions.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
     for labels in Set(groups.keys).union(present.keys).sorted() where queuedBytes < Self.bytesMax {
       let old = groups[labels] ?? Group()
       var new = present[labels] ?? Group()
       let ended = old.alerts.filter { new.alerts[$0.key] == nil }
-      let resolved = webhook.sendsResolved ? ended.valuesByKey : []
+      let resolved = integration.sendsResolved ? ended.valuesByKey : []
       let hasNews = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
       let isRepeated = mayRepeat && now - old.toldAt >= new.repeatMilliseconds ?? .max
       new.toldAt = old.toldAt
       if hasNews || isRepeated {
         let news = Notification(
           groupLabels: labels, firing: new.alerts.valuesByKey, resolved: resolved, time: now)
-        queue(news.body(for: webhook, externalURL: externalURL))
+        queue(news.body(for: integration, externalURL: externalURL))
         new.toldAt = now
       }
       groups[labels] = new.alerts.isEmpty ? nil : new

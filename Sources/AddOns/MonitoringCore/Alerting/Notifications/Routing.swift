@@ -1,10 +1,10 @@
 import JSON
 import PromQL
 
-/// One AlertmanagerConfig: its tree of routes, and the webhooks at their ends.
+/// One AlertmanagerConfig: its tree of routes, and the integrations at their ends.
 struct Routing: Sendable {
   let origin: Origin
-  private var receivers: [String: [Webhook]] = [:]
+  private var receivers: [String: [Integration]] = [:]
   private var root: Route?
 
   /// Reads what works, and adds the rest to `mistakes`.
@@ -22,10 +22,12 @@ struct Routing: Sendable {
   }
 
   var hasRoutes: Bool { root != nil }
-  var webhooks: [Webhook] { receivers.valuesByKey.flatMap { $0 } }
+  var integrations: [Integration] { receivers.valuesByKey.flatMap { $0 } }
 
   /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
-  func destinations(of labels: Labels, from rule: Origin) -> [(webhook: Webhook, route: Route)] {
+  func destinations(of labels: Labels, from rule: Origin) -> [(
+    integration: Integration, route: Route
+  )] {
     let audience = [labels["namespace"], rule.namespace]
     guard let root, origin.isPrivileged || audience.contains(origin.namespace) else { return [] }
     return root.ends(for: labels).flatMap { route in
@@ -35,17 +37,21 @@ struct Routing: Sendable {
 
   private mutating func add(_ receiver: JSONField, mistakes: inout [JSONFieldError]) {
     let name = receiver["name"].text
-    var webhooks: [Webhook] = []
-    mistakes += receiver.ignored(beside: ["name", "webhookConfigs"])
-    for (index, field) in receiver["webhookConfigs"].elements.enumerated() {
-      mistakes += field.ignored(beside: Webhook.fields)
-      do {
-        webhooks.append(try Webhook(field, origin: origin, receiver: name, index: index))
-      } catch {
-        mistakes.append(error.causing("This webhook is ignored"))
+    var integrations: [Integration] = []
+    mistakes += receiver.ignored(beside: ["name"] + Integration.Kind.allCases.map(\.rawValue))
+    for kind in Integration.Kind.allCases {
+      for (index, field) in receiver[kind.rawValue].elements.enumerated() {
+        do {
+          integrations.append(
+            try Integration(
+              field, kind: kind, origin: origin, receiver: name, index: index, mistakes: &mistakes))
+        } catch {
+          mistakes.append(
+            error.causing("This \(kind == .webhook ? "webhook" : "entry") is ignored"))
+        }
       }
     }
-    if receivers.updateValue(webhooks, forKey: name) != nil {
+    if receivers.updateValue(integrations, forKey: name) != nil {
       let mistake = receiver["name"].error("each receiver must have a unique name")
       mistakes.append(mistake.causing("The earlier receiver with this name is ignored"))
     }

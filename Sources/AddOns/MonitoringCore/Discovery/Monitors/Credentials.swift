@@ -43,7 +43,7 @@ struct Credentials {
     self.objects = objects
     references[.url] = reference(urlSecret)
     references[.username] = reference(json["basicAuth"]?["username"])
-    references[.password] = reference(json["basicAuth"]?["password"])
+    references[.password] = reference(json["basicAuth"]?["password"] ?? json["authPassword"])
     references[.token] =
       reference(json["authorization"]?["credentials"]) ?? reference(json["bearerTokenSecret"])
     references[.authority] = either(json["tlsConfig"]?["ca"])
@@ -76,6 +76,7 @@ struct Credentials {
     }
   }
 
+  func password() throws(Objection) -> String? { try line(.password) }
   func url() throws(Objection) -> String? { try line(.url) }
 
   private func authorization() throws(Objection) -> String? {

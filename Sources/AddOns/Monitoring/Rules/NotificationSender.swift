@@ -7,9 +7,9 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// Posts notifications. They are rare, so each looks its target up anew and has its own connection.
-final class WebhookPoster {
-  typealias Completion = (Webhook.Answer) -> Void
+/// Sends notifications. They are rare, so each has its own lookup and connection.
+final class NotificationSender {
+  typealias Completion = (Integration.Answer) -> Void
 
   /// These threads look names up and make TLS handshakes.
   private let dialers: WorkerPool
@@ -26,21 +26,22 @@ final class WebhookPoster {
 
   /// Calls `completion` once, on the loop.
   func post(
-    _ body: String, to webhook: Webhook, listed: [String: [JSONValue]] = [:],
+    _ body: String, to integration: Integration, listed: [String: [JSONValue]] = [:],
     completion: @escaping Completion
   ) {
     let objects = ClusterObjects(listed)
-    switch WebhookTarget.search(webhook.configuration, in: webhook.origin.namespace, among: objects)
+    switch NotificationTarget.search(integration, among: objects)
     {
     case .failed(let reason): completion(.failure(reason: reason))
     case .found(let target):
-      resolve(target, of: webhook, orFail: completion) { [self] addresses in
-        send(body, to: target, at: addresses[...], completion: completion)
+      resolve(target, of: integration, orFail: completion) { [self] addresses in
+        send(body, of: integration, to: target, at: addresses[...], completion: completion)
       }
     case .needs(let path):
       list(path, orFail: completion) { [self] objects in
         post(
-          body, to: webhook, listed: listed.merging([path: objects]) { $1 }, completion: completion)
+          body, to: integration, listed: listed.merging([path: objects]) { $1 },
+          completion: completion)
       }
     }
   }
@@ -62,7 +63,7 @@ final class WebhookPoster {
 
   /// The post goes to the very addresses that were checked, since a second look-up may differ.
   private func resolve(
-    _ target: WebhookTarget, of webhook: Webhook, orFail fail: @escaping Completion,
+    _ target: NotificationTarget, of integration: Integration, orFail fail: @escaping Completion,
     then proceed: @escaping ([SocketAddress]) -> Void
   ) {
     let (host, port) = target.address
@@ -72,8 +73,8 @@ final class WebhookPoster {
       switch outcome {
       case .failure(let error): fail(.failure(reason: "\(DialError.unresolved(error))"))
       case .success(let addresses):
-        let refusal = WebhookTarget.refusal(of: addresses.map(\.host.address))
-        if let refusal, !webhook.origin.isPrivileged { return fail(.failure(reason: refusal)) }
+        let refusal = NotificationTarget.refusal(of: addresses.map(\.host.address))
+        if let refusal, !integration.origin.isPrivileged { return fail(.failure(reason: refusal)) }
         proceed(addresses)
       }
     }
@@ -81,7 +82,8 @@ final class WebhookPoster {
 
   /// Tries the addresses in order until one takes the connection.
   private func send(
-    _ body: String, to target: WebhookTarget, at addresses: ArraySlice<SocketAddress>,
+    _ body: String, of integration: Integration, to target: NotificationTarget,
+    at addresses: ArraySlice<SocketAddress>,
     completion: @escaping Completion
   ) {
     guard let address = addresses.first else {
@@ -89,9 +91,19 @@ final class WebhookPoster {
     }
     let tls: TargetTLS?
     do {
-      tls = target.url.scheme == "https" ? try TargetTLS(target.tls) : nil
+      tls = target.url.scheme == "https" || target.mail != nil ? try TargetTLS(target.tls) : nil
     } catch {
       return completion(.failure(reason: "invalid TLS configuration: \(error)"))
+    }
+    if var session = target.mail, let tls {
+      session.message = body
+      let connection = MailConnection(
+        session, tls: tls, serverName: target.tls.serverName ?? target.url.host
+      ) { [self] answer, wasConnected in
+        guard !wasConnected, addresses.count > 1 else { return completion(answer) }
+        send(body, of: integration, to: target, at: addresses.dropFirst(), completion: completion)
+      }
+      return connection.connect(to: address, loop: loop, workers: dialers)
     }
     var channel = ChannelSettings(workers: dialers)
     channel.tls = tls?.context
@@ -105,9 +117,12 @@ final class WebhookPoster {
     connection.send(request, to: server, timeout: Self.timeout) { [self] outcome in
       loop.submitLocally { withExtendedLifetime(tls) { connection.close() } }
       switch outcome {
-      case .success(let response): completion(.status(Int(response.status.rawValue)))
+      case .success(let response):
+        completion(
+          integration.answer(
+            status: Int(response.status.rawValue), body: try? JSONValue(parsing: response.body)))
       case .failure(.unreachable) where addresses.count > 1:
-        send(body, to: target, at: addresses.dropFirst(), completion: completion)
+        send(body, of: integration, to: target, at: addresses.dropFirst(), completion: completion)
       case .failure(let error): completion(.failure(reason: "\(error)"))
       }
     }

@@ -1,17 +1,19 @@
 public import Base
 public import HTTP
-public import JSON
+import JSON
 
-/// Says where and with which credentials a webhook of an AlertmanagerConfig is called.
-public struct WebhookTarget: Sendable {
+/// The address and the credentials of the server that an `Integration` sends to.
+public struct NotificationTarget: Sendable {
   public let url: URL
   /// The monitor runs outside of the pods' DNS, so for a Service it dials one of the endpoints.
   public let address: (host: String, port: UInt16)
   public let authorization: String?
   public let tls: ScrapeTLS
+  /// The SMTP transaction for an email, or nil for an HTTP request.
+  public let mail: SMTPSession?
 
   public enum Search: Sendable {
-    case found(WebhookTarget)
+    case found(NotificationTarget)
     /// Search again once the collection at this path has been listed.
     case needs(path: String)
     case failed(reason: String)
@@ -26,21 +28,24 @@ public struct WebhookTarget: Sendable {
     }
   }
 
-  /// Finds the target of an entry of `webhookConfigs`.
   public static func search(
-    _ webhook: JSONValue, in namespace: String, among objects: ClusterObjects
+    _ integration: Integration, among objects: ClusterObjects
   )
     -> Search
   {
+    let (entry, namespace) = (integration.configuration, integration.origin.namespace)
+    let email: EmailMessage? = if case .email(let email) = integration.format { email } else { nil }
     let credentials = Credentials(
-      of: webhook["httpConfig"] ?? .null, urlSecret: webhook["urlSecret"], namespace: namespace,
+      of: email == nil ? entry["httpConfig"] ?? .null : entry,
+      urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace,
       in: objects)
     if let path = objects.firstUnlisted(credentials.paths.sorted()) { return .needs(path: path) }
     do throws(Objection) {
       var settings = ScrapeSettings(interval: .zero)
       try credentials.complete(&settings)
       // A URL may hold a token, so the message does not repeat it.
-      guard let url = URL(scraping: try credentials.url() ?? webhook.text("url")),
+      let text = try credentials.url() ?? entry.text("url")
+      guard let url = email?.server ?? URL(scraping: text),
         let port = url.effectivePort
       else {
         throw Objection(
@@ -50,12 +55,31 @@ public struct WebhookTarget: Sendable {
       let service = ServiceName(url.host, seenFrom: namespace)
       if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }
       let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)
+      let mail = try email.map { email throws(Objection) in try session(email, entry, credentials) }
       return .found(
-        WebhookTarget(
-          url: url, address: address, authorization: settings.authorization, tls: settings.tls))
+        NotificationTarget(
+          url: url, address: address, authorization: settings.authorization, tls: settings.tls,
+          mail: mail))
     } catch {
       return .failed(reason: error.message)
     }
+  }
+
+  private static func session(_ email: EmailMessage, _ entry: JSONValue, _ credentials: Credentials)
+    throws(Objection) -> SMTPSession
+  {
+    let (username, password) = (entry.text("authUsername"), try credentials.password())
+    let encryption: SMTPSession.Encryption =
+      email.server.port == 465 ? .implicit : entry["requireTLS"] == false ? .none : .startTLS
+    guard !username.isEmpty else { return SMTPSession(email, encryption: encryption, login: nil) }
+    guard let password else {
+      throw Objection("authUsername requires authPassword: {name: SECRET, key: KEY}")
+    }
+    guard encryption != .none else {
+      throw Objection("refusing to send the password without TLS; remove requireTLS: false")
+    }
+    return SMTPSession(
+      email, encryption: encryption, login: (entry.text("authIdentity"), username, password))
   }
 }
 

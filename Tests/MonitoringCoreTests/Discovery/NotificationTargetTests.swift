@@ -11,10 +11,10 @@ import Testing
   ])
   func `is refused if any of its addresses is local to the host`(text: String) throws {
     let address = try #require(IPAddress(text))
-    #expect(WebhookTarget.refusal(of: ordinary + [address])?.hasPrefix("\(address) ") == true)
+    #expect(NotificationTarget.refusal(of: ordinary + [address])?.hasPrefix("\(address) ") == true)
   }
 
   @Test func `may be a pod or another host`() {
-    #expect(WebhookTarget.refusal(of: ordinary) == nil)
+    #expect(NotificationTarget.refusal(of: ordinary) == nil)
   }
 }

@@ -1,0 +1,122 @@
+import Base
+import HTTP
+import JSON
+
+/// The addresses and templates of an `emailConfigs` entry, which produce a MIME message.
+struct EmailMessage: Sendable {
+  let server: URL
+  let hello: String
+  let sender: String
+  let recipients: [String]
+  private let addressFields: [String]
+  private var headers = ["subject": MessageText(default: MessageText.title)]
+  private var parts: [(subtype: String, text: MessageText)] = []
+
+  private static let fields = [
+    "to", "from", "smarthost", "hello", "authUsername", "authPassword", "authIdentity",
+    "requireTLS", "tlsConfig", "headers", "text", "html", "sendResolved",
+  ]
+  private static let ownHeaders = [
+    "from", "to", "date", "message-id", "mime-version", "content-type", "content-transfer-encoding",
+  ]
+
+  init(_ field: JSONField, mistakes: inout [JSONFieldError]) throws(JSONFieldError) {
+    mistakes += field.ignored(beside: Self.fields)
+    guard let server = URL(scraping: "http://" + field["smarthost"].text), server.port != nil else {
+      throw field["smarthost"].error("expected HOST:PORT, such as smtp.example.com:587")
+    }
+    self.server = server
+    hello = field["hello"].value.string ?? "localhost"
+    guard Self.isWord(hello) else { throw field["hello"].error("expected a host name") }
+    let (from, to) = (try Self.mailboxes(field["from"]), try Self.mailboxes(field["to"]))
+    (sender, recipients) = (from[0].address, to.map(\.address))
+    addressFields = [
+      "From: " + from[0].field, "To: " + to.map(\.field).joined(separator: ",\r\n "),
+    ]
+    for header in field["headers"].elements {
+      let name = header["key"].text.lowercased()
+      guard Self.isWord(name), !Self.ownHeaders.contains(name) else {
+        mistakes.append(header["key"].error("cannot be set").causing("The header is ignored"))
+        continue
+      }
+      headers[name] = MessageText(
+        header["value"], default: name == "subject" ? MessageText.title : "", mistakes: &mistakes)
+    }
+    parts = [
+      ("plain", MessageText(field["text"], default: MessageText.details, mistakes: &mistakes))
+    ]
+    if !field["html"].text.isEmpty {
+      parts.append(
+        (
+          "html",
+          MessageText(
+            field["html"], default: "<pre>\(MessageText.details)</pre>", mistakes: &mistakes)
+        ))
+    }
+  }
+
+  /// Returns the message, in which no line starts with a period.
+  func body(for message: JSONValue, id: String, at time: WallTime) -> String {
+    var lines =
+      addressFields + [
+        "Date: \(time.httpDate.text.dropLast(3))+0000", "Message-ID: <\(id).\(sender)>",
+        "MIME-Version: 1.0",
+      ]
+    for (name, text) in headers.sorted(by: { $0.key < $1.key }) {
+      lines.append(
+        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encoded(text.expand(message)))")
+    }
+    lines += ["Content-Type: multipart/alternative; boundary=part", ""]
+    for (subtype, template) in parts {
+      let text = Array(
+        template.expand(message, escape: MessageText.escaping(subtype == "html" ? "&<>\"'" : ""))
+          .utf8)
+      lines += [
+        "--part", "Content-Type: text/\(subtype); charset=utf-8",
+        "Content-Transfer-Encoding: base64", "",
+      ]
+      lines += stride(from: 0, to: text.count, by: 57).map {
+        Base64.encode(Bytes(Array(text[$0...].prefix(57))))
+      }
+    }
+    return (lines + ["--part--"]).joined(separator: "\r\n")
+  }
+
+  /// Parses a comma-separated list of `user@host` or `Name <user@host>`, which is never empty.
+  private static func mailboxes(_ field: JSONField) throws(JSONFieldError) -> [(
+    address: String, field: String
+  )] {
+    try field.text.split(byte: ",", omittingEmptySubsequences: false).map {
+      entry throws(JSONFieldError) in
+      let pieces = entry.utf8.split { "<>\"".utf8.contains($0) }.map {
+        String(String(decoding: $0, as: UTF8.self).trimmed)
+      }.filter { !$0.isEmpty }
+      guard let address = pieces.last, pieces.count <= 2, isWord(address),
+        address.split(byte: "@").count == 2
+      else {
+        throw field.error("expected addresses such as ops@example.com, separated by commas")
+      }
+      return (address, pieces.count == 2 ? "\(encodedWords(pieces[0])) <\(address)>" : address)
+    }
+  }
+
+  private static func isWord(_ text: String) -> Bool {
+    !text.isEmpty && text.utf8.first != 0x2E
+      && text.utf8.allSatisfy { (0x21..<0x7F).contains($0) && !":;<>{}()".utf8.contains($0) }
+  }
+
+  private static func encoded(_ text: String) -> String {
+    let bytes = text.utf8.prefix(900).map { max($0, 0x20) }
+    let line = String(String(decoding: bytes, as: UTF8.self).trimmed)
+    let isPlain = line.utf8.allSatisfy { $0 < 0x7F && $0 != UInt8(ascii: "?") }
+    return isPlain ? line : encodedWords(line)
+  }
+
+  /// Encodes header text by RFC 2047, which limits each word to 75 characters.
+  private static func encodedWords(_ text: String) -> String {
+    let scalars = Array(text.unicodeScalars)
+    return stride(from: 0, to: scalars.count, by: 11).map { start in
+      "=?utf-8?b?\(Base64.encode(Bytes(String(String.UnicodeScalarView(scalars[start...].prefix(11))))))?="
+    }.joined(separator: "\r\n ")
+  }
+}

@@ -1,0 +1,78 @@
+public import JSON
+
+/// One entry of a receiver's `webhookConfigs`, `slackConfigs` or `emailConfigs`.
+public struct Integration: Sendable {
+  public let origin: Origin
+  /// The entry as it was written. Its Secrets are read for each notification, so they may change.
+  let configuration: JSONValue
+  /// The name in the Prometheus Operator's format: `NAMESPACE/CONFIGURATION/RECEIVER`.
+  let receiver: String
+  /// The identifier of the outbox, which survives edits and restarts.
+  let key: String
+  let path: String
+  let sendsResolved: Bool
+  let format: Format
+
+  enum Kind: String, CaseIterable {
+    case webhook = "webhookConfigs"
+    case slack = "slackConfigs"
+    case email = "emailConfigs"
+  }
+
+  enum Format {
+    case webhook(alertsMax: Int?)
+    /// The plain list of alerts that an Alertmanager's own API accepts.
+    case alertmanager
+    case slack(SlackMessage)
+    case email(EmailMessage)
+  }
+
+  /// The result of sending one notification.
+  public enum Answer: Sendable, Equatable {
+    case status(Int)
+    case delivered
+    /// The server refuses this message permanently.
+    case rejected(reason: String)
+    case failure(reason: String)
+  }
+
+  /// Throws if the entry cannot be used. Lesser problems are added to `mistakes`.
+  init(
+    _ field: JSONField, kind: Kind, origin: Origin, receiver name: String, index: Int,
+    mistakes: inout [JSONFieldError]
+  ) throws(JSONFieldError) {
+    switch kind {
+    case .slack: format = .slack(try SlackMessage(field, mistakes: &mistakes))
+    case .email: format = .email(try EmailMessage(field, mistakes: &mistakes))
+    case .webhook:
+      mistakes += field.ignored(beside: [
+        "url", "urlSecret", "sendResolved", "maxAlerts", "httpConfig",
+      ])
+      let url = field["url"].text
+      guard field["urlSecret"].isPresent || url.hasPrefix("http://") || url.hasPrefix("https://")
+      else {
+        throw field["url"].error("expected an http:// or https:// URL; set either url or urlSecret")
+      }
+      let alertsMax = field["maxAlerts"].value.int64.flatMap { $0 > 0 ? Int($0) : nil }
+      format = url.hasSuffix("/api/v2/alerts") ? .alertmanager : .webhook(alertsMax: alertsMax)
+    }
+    let options = [
+      "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects",
+    ]
+    if let mistake = field["httpConfig"].unsupported(beside: options).first { throw mistake }
+    self.origin = origin
+    configuration = field.value
+    receiver = "\(origin)/\(name)"
+    key = "\(receiver)/\(kind == .webhook ? "" : kind.rawValue)\(index)"
+    path = field.path
+    sendsResolved = field["sendResolved"].value.bool ?? (kind == .webhook)
+  }
+
+  var isAlertmanager: Bool { if case .alertmanager = format { true } else { false } }
+
+  /// Interprets an HTTP response. Slack's Web API reports errors with the status 200.
+  public func answer(status: Int, body: JSONValue?) -> Answer {
+    guard case .slack = format, body?["ok"] == false else { return .status(status) }
+    return .failure(reason: "Slack returned the error \((body?["error"] ?? "").text().prefix(100))")
+  }
+}

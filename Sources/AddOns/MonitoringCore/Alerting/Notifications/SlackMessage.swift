@@ -1,0 +1,72 @@
+import JSON
+
+/// The templates of a `slackConfigs` entry, which produce the request that Alertmanager sends.
+struct SlackMessage: Sendable {
+  private var texts: [String: MessageText] = [:]
+  private var fields: [(title: MessageText, value: MessageText, isShort: Bool)] = []
+  private let linksNames: Bool
+
+  /// The names in the configuration, with those in Slack's API.
+  private static let envelope = [
+    "channel": "channel", "username": "username", "iconEmoji": "icon_emoji", "iconURL": "icon_url",
+  ]
+  private static let attachment = [
+    "title": "title", "titleLink": "title_link", "pretext": "pretext", "text": "text",
+    "fallback": "fallback",
+    "footer": "footer", "color": "color", "imageURL": "image_url", "thumbURL": "thumb_url",
+  ]
+  private static let markup: Set = ["title", "pretext", "text", "fallback", "footer"]
+  private static let defaults = [
+    "title": MessageText.title, "fallback": MessageText.title, "text": MessageText.details,
+    "color": #"{{ if eq .Status "firing" }}danger{{ else }}good{{ end }}"#,
+  ]
+
+  init(_ field: JSONField, mistakes: inout [JSONFieldError]) throws(JSONFieldError) {
+    guard field["apiURL"]["name"].isPresent else {
+      throw field["apiURL"].error(
+        "expected {name: SECRET, key: KEY} of a Secret with the Slack URL")
+    }
+    let names = Self.envelope.keys.sorted() + Self.attachment.keys.sorted()
+    mistakes += field.ignored(
+      beside: ["apiURL", "sendResolved", "httpConfig", "fields", "shortFields", "linkNames"] + names
+    )
+    for name in names {
+      texts[name] = MessageText(
+        field[name], default: Self.defaults[name] ?? "", mistakes: &mistakes)
+    }
+    for entry in field["fields"].elements {
+      let isShort = entry["short"].value.bool ?? field["shortFields"].value.bool ?? false
+      fields.append(
+        (
+          MessageText(entry["title"], mistakes: &mistakes),
+          MessageText(entry["value"], mistakes: &mistakes), isShort
+        ))
+    }
+    linksNames = field["linkNames"].value == true
+  }
+
+  func body(for message: JSONValue) -> String {
+    // Otherwise a label such as <!channel> would notify everyone.
+    let escape = MessageText.escaping("&<>")
+    func expand(_ names: [String: String]) -> JSONObject {
+      var result = JSONObject()
+      for (name, wireName) in names.sorted(by: <) {
+        let text = texts[name]?.expand(message) { Self.markup.contains(name) ? escape($0) : $0 }
+        if let text, !text.isEmpty { result[wireName] = .string(text) }
+      }
+      return result
+    }
+    var (request, attachment) = (expand(Self.envelope), expand(Self.attachment))
+    attachment["mrkdwn_in"] = ["fallback", "pretext", "text"]
+    let entries: [JSONValue] = fields.map {
+      [
+        "title": .string($0.title.expand(message, escape: escape)),
+        "value": .string($0.value.expand(message, escape: escape)), "short": .bool($0.isShort),
+      ]
+    }
+    if !entries.isEmpty { attachment["fields"] = .array(entries) }
+    if linksNames { request["link_names"] = true }
+    request["attachments"] = [.object(attachment)]
+    return JSONValue.object(request).text()
+  }
+}

@@ -1,0 +1,33 @@
+import Base
+import JSON
+import Testing
+
+@testable import MonitoringCore
+
+@Suite struct `An SMTP session` {
+  @Test func `reveals nothing before TLS, whatever the server sends`() throws {
+    var mistakes: [JSONFieldError] = []
+    let email = try EmailMessage(
+      JSONField(["to": "a@b", "from": "c@d", "smarthost": "mail:25"]), mistakes: &mistakes)
+    let pieces = [
+      "220 ", "250-x\r\n", "250 STARTTLS\r\n", "250 AUTH PLAIN\r\n", "354\n", "\r\n", "é",
+    ]
+    var (random, handshakes) = (PRNG(seed: 1), 0)
+    for _ in 0..<2000 {
+      var session = SMTPSession(email, encryption: .startTLS, login: ("", "user", "password"))
+      replies: while true {
+        switch session.receive(Bytes(pieces[random.below(pieces.count)])) {
+        case nil: continue
+        case .send(let text): #expect(["EHLO localhost\r\n", "STARTTLS\r\n"].contains(text))
+        case .startTLS:
+          handshakes += 1
+          break replies
+        case .finish(let answer):
+          #expect(answer != .delivered)
+          break replies
+        }
+      }
+    }
+    #expect(handshakes > 0)
+  }
+}
