@@ -41,6 +41,7 @@ public final class Monitor {
     let fixed = settings.staticTargets + [own] + statusTargets(settings, loop: loop)
     pool.scrape(fixed)
     guard let client else { return }
+    if settings.requiresToken { port.tokens = TokenCheck(client: client, loop: loop) }
     let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
     let state = builtInTarget(
       job: "kube-state-metrics", every: settings.interval, cluster.renderState)

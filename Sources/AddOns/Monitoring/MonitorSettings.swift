@@ -12,6 +12,8 @@ public struct MonitorSettings: Sendable {
   public var addresses: [SocketAddress] = []
   /// Clients of these ranges are served, beside those on the loopback and on the cluster's nodes.
   public var allowedClients: [IPRange] = []
+  /// Whether clients need a token that is authorized to read metrics.
+  public var requiresToken = false
   /// The links in alerts begin with this. With nil they lead to the first of the addresses.
   public var externalURL: String?
   public var staticTargets: [ScrapeTarget] = []

@@ -22,6 +22,10 @@ extension AddOn {
       AddOnSetting(
         name: "external-url", defaultValue: "auto", help: "base URL for the links in alerts",
         format: .url.or("auto")),
+      AddOnSetting(
+        name: "authentication", defaultValue: "none",
+        help: "token requires credentials for queries from pods and hosts",
+        format: .init(description: "none or token") { ["none", "token"].contains($0) }),
     ],
     preferredPort: 9090
   ) { MonitoringBundle(context: $0).bundle }
@@ -49,16 +53,20 @@ private struct MonitoringBundle {
   private var proxyPath: String { "/api/v1/namespaces/\(namespace)/services/prometheus:9090/proxy" }
 
   var bundle: AddOnBundle {
+    let login = requiresToken ? "-u :TOKEN " : ""
     let forPods = context.hostAddress.map { _ in
       "Grafana data source:   http://prometheus.\(namespace):9090"
     }
     return AddOnBundle(
       objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
-        + MonitoringKinds.definitions + roles + service + [ClusterAlerts.object(in: namespace)],
+        + MonitoringKinds.definitions + roles + service + proxyCredentials + [
+          ClusterAlerts.object(in: namespace)
+        ],
       process: AddOnProcess(
         arguments: arguments, healthPath: proxyPath + "/-/ready", callsStore: true),
       hints: [
-        "Query from this host:  curl '127.0.0.1:\(context.port)/api/v1/query?query=up'", forPods,
+        "Query from this host:  curl \(login)'127.0.0.1:\(context.port)/api/v1/query?query=up'",
+        forPods,
         "Scrape your own pods:  keelson help monitoring",
         "Set up alerts:         keelson help alerts",
       ].compactMap(\.self))
@@ -108,6 +116,32 @@ private struct MonitoringBundle {
 
   // MARK: - Rights
 
+  private var requiresToken: Bool { context.settings["authentication"] == "token" }
+
+  /// The token that the API server's proxy presents after it has authorized a client.
+  private var proxyCredentials: [JSONValue] {
+    guard requiresToken else { return [] }
+    let name = "monitoring-proxy"
+    return [
+      ObjectAddress("v1", "ServiceAccount", namespace: "kube-system", name: name).object(),
+      ObjectAddress(
+        "v1", "Secret", namespace: "kube-system", name: "host-service.\(namespace).prometheus"
+      ).object([
+        "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
+        "type": "kubernetes.io/service-account-token",
+      ]),
+      ObjectAddress("rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: name)
+        .object([
+          "roleRef": [
+            "apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "metrics-reader",
+          ],
+          "subjects": [
+            ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]
+          ],
+        ]),
+    ]
+  }
+
   private var roles: [JSONValue] {
     let reading: JSONValue = [
       "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
@@ -145,6 +179,8 @@ private struct MonitoringBundle {
       watching("batch", ["jobs", "cronjobs"]), watching(.string(MonitoringKinds.group), ["*"]),
       ["apiGroups": [""], "resources": ["nodes/proxy"], "verbs": ["get"]],
       ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+      RBAC.rule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
       ["nonResourceURLs": ["/metrics"], "verbs": ["get"]],
     ]
   }

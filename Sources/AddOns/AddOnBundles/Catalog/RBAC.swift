@@ -42,8 +42,11 @@ enum RBAC {
     ]
   }
 
-  /// Lets the built-in roles `view` and `edit` cover an add-on's resources in `keelson.dev`.
-  static func userRoles(of addOn: String, _ resources: JSONValue) -> [JSONValue] {
+  /// Lets the built-in roles `view` and `edit` cover an add-on's resources.
+  static func userRoles(
+    of addOn: String, _ resources: JSONValue, readOnly: [JSONValue] = [],
+    group apiGroup: String = "keelson.dev"
+  ) -> [JSONValue] {
     let additions: [(role: String, verbs: JSONValue)] = [
       ("view", ["get", "list", "watch"]),
       ("edit", ["create", "update", "patch", "delete", "deletecollection"]),
@@ -51,7 +54,10 @@ enum RBAC {
     return additions.map { role, verbs in
       ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").object([
         "metadata": ["labels": ["\(group)/aggregate-to-\(role)": "true"]],
-        "rules": [rule("keelson.dev", resources, verbs)],
+        "rules": [
+          rule(
+            .string(apiGroup), .array(resources.elements + (role == "view" ? readOnly : [])), verbs)
+        ],
       ])
     }
   }

@@ -2,18 +2,21 @@ import Base
 import EventLoop
 import HTTP
 import JSON
+import KubeClient
+import KubeClientCore
 import Linux
 import MonitoringCore
 import Transport
 
-/// Serves Prometheus' HTTP API. It asks for no credentials, so it serves only the cluster's own
-/// addresses. Everybody else comes through the API server.
+/// Serves Prometheus' HTTP API to the cluster's own addresses. Other clients use the API server.
 final class QueryPort: HTTPServerDelegate {
   typealias Parameters = [(String, String)]
 
   /// These make the `data` of the answers at their paths, on the loop. They throw for a wrong
   /// parameter.
   var pages: [String: (Parameters) throws -> JSONValue] = [:]
+  /// Verifies the tokens of clients; nil if none are required.
+  var tokens: TokenCheck?
   var nodeAddresses: Set<IPAddress> = []
   private(set) var addresses: [SocketAddress] = []
   private let allowedClients: [IPRange]
@@ -21,6 +24,9 @@ final class QueryPort: HTTPServerDelegate {
   private let registry: MetricsRegistry
   private var server: HTTPServer?
 
+  /// The permission that a request through the API server needs too.
+  private static let reading = AccessRight(
+    "get", "services/proxy", named: "prometheus:9090", in: "keelson-monitoring")
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
 
   init(
@@ -53,10 +59,26 @@ final class QueryPort: HTTPServerDelegate {
     guard ["GET", "HEAD", "POST"].contains(request.method) else {
       return say(.methodNotAllowed, "Method Not Allowed\n", on: stream)
     }
+    if ["/-/ready", "/-/healthy"].contains(request.path.text) {
+      return say(.ok, "ok\n", on: stream)
+    }
+    guard let tokens else { return route(request, on: stream) }
+    tokens.check(request.fields, for: [Self.reading]) { [self] verdict in
+      guard case .failure(let failure) = verdict else { return route(request, on: stream) }
+      let fields: HeaderFields = [
+        "content-type": Bytes(Self.plainText),
+        "www-authenticate": #"Basic realm="keelson-monitor""#,
+      ]
+      server?.respond(
+        StatusCode(rawValue: UInt16(failure.status ?? 503)), fields, body: Bytes("\(failure)\n"),
+        on: stream)
+    }
+  }
+
+  private func route(_ request: HTTPRequest, on stream: HTTPStreamID) {
     switch request.path.text {
     case "/":
       say(.ok, "This is a Prometheus-compatible API. Try api/v1/query?query=up.\n", on: stream)
-    case "/-/ready", "/-/healthy": say(.ok, "ok\n", on: stream)
     case "/metrics": say(.ok, registry.render(), on: stream)
     case let path: answer(request, at: path, on: stream)
     }

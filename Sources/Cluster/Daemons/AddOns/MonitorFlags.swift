@@ -20,6 +20,9 @@ struct MonitorFlags {
       "allow", .repeated,
       help: "CIDR ranges of clients that may connect, in addition to loopback and node addresses")
     flags.declare(
+      "authentication", .text, default: "none",
+      help: "none, or token to require a Kubernetes token that may read metrics")
+    flags.declare(
       "external-url", .text, default: "auto",
       help: "base URL for the links in alerts; auto uses the first --listen address")
     flags.declare(
@@ -62,6 +65,13 @@ struct MonitorFlags {
     }
     var settings = MonitorSettings(folder: folder, interval: interval)
     settings.clusterStatus = try clusterStatus()
+    settings.requiresToken = values.text("authentication") == "token"
+    guard
+      settings.requiresToken
+        ? !values.text("kubeconfig").isEmpty : values.text("authentication") == "none"
+    else {
+      throw BadFlag("--authentication: expected none, or token together with --kubeconfig")
+    }
     settings.limits = try limits()
     settings.externalURL = try externalURL()
     settings.staticTargets = try targets(every: interval)

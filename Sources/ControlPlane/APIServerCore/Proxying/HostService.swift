@@ -15,13 +15,25 @@ enum HostService {
   static func endpoint(of service: StoredObject, at portName: String, in view: ClusterView)
     -> (address: String, port: Int)?
   {
-    let name = "host-service.\(service.meta.namespace).\(service.meta.name)"
-    let exception = view[ObjectKey(.configMap, namespace: "kube-system", name: name)]
+    let exception = view[key(.configMap, of: service)]
     let words = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
     guard words.count == 2, let address = IPv4Address(String(words[0])),
       let port = UInt16(words[1]),
       !linkLocal.contains(address)
     else { return nil }
     return (address.description, Int(port))
+  }
+
+  /// Returns the bearer token for the Service, from the Secret with the ConfigMap's name.
+  static func token(of service: StoredObject, in view: ClusterView) -> String? {
+    let token = view[key(.secret, of: service)]?.json["data"]?["token"]?.string.flatMap(
+      Base64.decode)
+    return token?.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } == true ? token?.text : nil
+  }
+
+  private static func key(_ kind: Kind, of service: StoredObject) -> ObjectKey {
+    ObjectKey(
+      kind, namespace: "kube-system",
+      name: "host-service.\(service.meta.namespace).\(service.meta.name)")
   }
 }

@@ -10,6 +10,8 @@ public struct ProxyDestination: Equatable, Sendable {
   public let address: String
   public let port: Int
   public let usesTLS: Bool
+  /// The bearer token of a `HostService`. A pod never receives one.
+  private(set) var token: String?
 
   /// The ways in which the pod may write its own root in a link. A usual port may be left out.
   var origins: [String] {
@@ -54,6 +56,7 @@ public struct ProxyDestination: Equatable, Sendable {
         throw Self.unavailable("no endpoints available for service \(GoText.quoted(asked.name))")
       }
       (address, port) = found[random.below(found.count)]
+      if onHost != nil { token = HostService.token(of: object, in: view) }
     }
   }
 

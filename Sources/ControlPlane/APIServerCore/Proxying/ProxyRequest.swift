@@ -42,10 +42,12 @@ public struct ProxyRequest: Equatable, Sendable {
       let location = Bytes("\(prefix)/\(target)")
       return .respond(APIResponse(StatusCode(rawValue: 301), ["location": location]))
     }
+    var fields = fields(of: request)
+    if let token = destination.token { fields.append("authorization", Bytes("Bearer " + token)) }
     return .proxy(
       ProxyRequest(
         destination: destination, method: request.method,
-        target: isRootless ? "/" + target : target, fields: fields(of: request), body: request.body,
+        target: isRootless ? "/" + target : target, fields: fields, body: request.body,
         links: ProxyLinks(prefix: prefix, origins: destination.origins)))
   }
 

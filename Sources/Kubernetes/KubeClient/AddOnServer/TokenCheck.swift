@@ -1,15 +1,15 @@
 import Base
-import EventLoop
-import HTTP
+public import EventLoop
+public import HTTP
 import JSON
-import KubeClientCore
+public import KubeClientCore
 
 /// Asks the API server whose a token is and what its user may do.
 ///
 /// Only a yes is remembered, so a new right counts at once and wrong tokens take up no memory.
-final class TokenCheck {
+public final class TokenCheck {
   /// This is the user's name. A failure has the status 401 or 403, or none if nothing is known.
-  typealias Verdict = Result<String, APIFailure>
+  public typealias Verdict = Result<String, APIFailure>
 
   /// A token or a right that was taken away still counts for this long.
   static let lifetime = Duration.seconds(10)
@@ -25,12 +25,12 @@ final class TokenCheck {
     let rights: [AccessRight]
   }
 
-  init(client: APIClient, loop: EventLoop) {
+  public init(client: APIClient, loop: EventLoop) {
     self.client = client
     self.loop = loop
   }
 
-  func check(
+  public func check(
     _ fields: HeaderFields, for rights: [AccessRight], then act: @escaping (Verdict) -> Void
   ) {
     guard let token = fields["authorization"].flatMap({ Self.token(in: $0.text) }), !token.isEmpty
