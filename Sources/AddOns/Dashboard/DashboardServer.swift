@@ -17,6 +17,7 @@ public struct DashboardServer: DashboardService {
   private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
   private let why: WhyReport
+  private let keys: KeyReport
 
   /// - Parameters:
   ///   - store: The API server's client of the store.
@@ -32,6 +33,7 @@ public struct DashboardServer: DashboardService {
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
     explain: @escaping @Sendable (Evidence) async throws -> Explanation
   ) {
+    keys = KeyReport(store: store)
     sessions = Sessions(store: store)
     members = MemberReport(store: store, connect: connect)
     self.certificates = certificates
@@ -67,6 +69,7 @@ public struct DashboardServer: DashboardService {
     case ("DELETE", "/page/api/session"): return try await sessions.signOut(asked.request)
     case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: asked))
     case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: asked))
+    case ("GET", "/page/api/keys"): return APIResponse(json: try await keys.json(for: asked))
     case ("GET", "/page/api/store"):
       try asked.check(AccessAttributes(verb: "get", .path(path)))
       return APIResponse(json: try await members.json())

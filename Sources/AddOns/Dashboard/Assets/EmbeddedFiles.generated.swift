@@ -51,8 +51,9 @@ export async function signOut() {
 }
 
 /** Returns a successful response, and throws a `Refusal` for any other. `body` is sent as JSON. */
-export async function request(path, { method = "GET", body, signal } = {}) {
-  const headers = { "Keelson-Page-Key": localStorage.getItem(KEY_NAME) };
+export async function request(path, options = {}) {
+  const { method = "GET", body, signal, accept = "*/*" } = options;
+  const headers = { "Keelson-Page-Key": localStorage.getItem(KEY_NAME), Accept: accept };
   const bodyType = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   if (body) headers["Content-Type"] = bodyType;
   const response = await fetch(path, {
@@ -75,10 +76,17 @@ export async function requestJSON(path, { signal, ...options }) {
   return (await request(path, { ...options, signal: limited })).json();
 }
 
+/** Opens a WebSocket. Browsers cannot set its headers, so the key is sent as a subprotocol. */
+export function openSocket(path, protocol) {
+  const key = `${KEY_NAME}.${localStorage.getItem(KEY_NAME)}`;
+  return new WebSocket(`wss://${location.host}${path}`, [protocol, key]);
+}
+
 async function refusalIn(response) {
   const text = await response.text();
   try {
-    return new Refusal(response.status, JSON.parse(text).message ?? text);
+    const { message, error } = JSON.parse(text);
+    return new Refusal(response.status, message ?? error ?? text);
   } catch {
     return new Refusal(response.status, text);
   }
@@ -425,7 +433,8 @@ start();
 //   names    the workload's variables or arguments hold the Service's host name
 //   allows   a NetworkPolicy lets the one workload connect to the other
 
-import { containersOf, qualifiedName, selects, templateOf } from "./objects.js";
+import { dependenciesOf, isGenerated, targetsByName } from "./compose.js";
+import { containersOf, selects, templateOf } from "./objects.js";
 
 const HOST_NAME = /(?<![\w.-])[a-z0-9][a-z0-9.-]*(?![\w.-]|:\/\/)/g;
 /** A word is taken for a host only in such surroundings, so that `USER=postgres` calls nobody. */
@@ -435,13 +444,15 @@ const URL_USER = /\/\/[^\s/@]*@/g;
 const SERVICE_DOMAIN = /\.svc(\..*)?$/;
 
 export function callsAmong({ ingresses, services, workloads, policies, namespaces }) {
-  const serviceNamed = new Map(services.map((service) => [qualifiedName(service), service]));
+  const serviceNamed = targetsByName(services, workloads);
+  const written = (objects) => objects.filter((object) => !isGenerated(object));
   const residents = Map.groupBy(workloads, (workload) => workload.metadata.namespace);
   const edges = [
     ...ingresses.flatMap((ingress) => backendsOf(ingress, serviceNamed)),
-    ...services.flatMap((service) => selectionsOf(service, residents)),
+    ...written(services).flatMap((service) => selectionsOf(service, residents)),
     ...workloads.flatMap((workload) => mentionsBy(workload, serviceNamed)),
-    ...policies.flatMap((policy) => allowancesOf(policy, residents, namespaces)),
+    ...workloads.flatMap((workload) => dependenciesOf(workload, serviceNamed)),
+    ...written(policies).flatMap((policy) => allowancesOf(policy, residents, namespaces)),
   ].filter(({ source, target }) => target && source !== target);
   const pairs = Map.groupBy(edges, (edge) => edge.source.metadata.uid + edge.target.metadata.uid);
   return [...pairs.values()].map(([first]) => first);
@@ -543,6 +554,52 @@ function namespacesMatching(selector, names, namespaces) {
   return names.filter((name) => {
     const known = namespaces.find(({ metadata }) => metadata.name === name);
     return selects(selector, known?.metadata.labels ?? { "kubernetes.io/metadata.name": name });
+  });
+}
+
+"""##,
+  "/page/model/compose.js": ##"""
+// @ts-check
+// Reduces a Compose project to the services and dependencies that its author wrote.
+
+import { qualifiedName } from "./objects.js";
+
+/**
+ * @typedef {object} Metadata
+ * @property {string} name
+ * @property {string} namespace
+ * @property {Record<string, string>} [labels]
+ * @property {Record<string, string>} [annotations]
+ * @typedef {{ metadata: Metadata }} Item
+ */
+
+const PREFIX = "compose.keelson.dev/";
+
+/** Tells whether `keelson compose` created the object. @param {Item} object */
+export function isGenerated({ metadata }) {
+  return Boolean(metadata.labels?.[`${PREFIX}service`]);
+}
+
+/**
+ * Maps each Service's name to the Service, or to its workload if Compose generated it.
+ * @param {Item[]} services @param {Item[]} workloads @returns {Map<string, Item | undefined>}
+ */
+export function targetsByName(services, workloads) {
+  const named = new Map(workloads.map((workload) => [qualifiedName(workload), workload]));
+  return new Map(services.map((service) => {
+    const { namespace, labels } = service.metadata;
+    const own = named.get(`${namespace}/${labels?.[`${PREFIX}service`]}`);
+    return [qualifiedName(service), isGenerated(service) ? own : service];
+  }));
+}
+
+/** @param {Item} source @param {Map<string, Item | undefined>} targets */
+export function dependenciesOf(source, targets) {
+  const { namespace, annotations } = source.metadata;
+  const names = (annotations?.[`${PREFIX}depends-on`] ?? "").matchAll(/"([^"]+)":/g);
+  return [...names].map(([, name]) => {
+    const target = targets.get(`${namespace}/${name}`);
+    return { source, target, basis: "names", reason: "depends_on" };
   });
 }
 
@@ -892,6 +949,7 @@ export const KINDS = new Map([
   ["Pod", { group: "", plural: "pods" }],
   ["ReplicaSet", { group: "apps", plural: "replicasets" }],
   ["ReplicationController", { group: "", plural: "replicationcontrollers" }],
+  ["Rollout", { group: "keelson.dev", plural: "rollouts" }],
   ["Service", { group: "", plural: "services" }],
   ["StatefulSet", { group: "apps", plural: "statefulsets" }],
 ]);
@@ -1052,6 +1110,143 @@ function differingKeys(left = {}, right = {}) {
 }
 
 """##,
+  "/page/model/terminal.js": ##"""
+// @ts-check
+// Interprets a program's output as a VT100 terminal without colors.
+
+const SCROLLBACK_LINES = 2000;
+/* eslint-disable no-control-regex -- Control characters are the subject of these patterns. */
+const TOKEN = /\x1b\[([0-?]*)[ -/]*([@-~])|\x1b\][^\x07\x1b]*\x07?|\x1b[ -/]*[0-~]|[^]/gu;
+const INCOMPLETE = /\x1b(\[[ -?]{0,64}|\][^\x07\x1b]{0,1024}|[ -/])?$/;
+/* eslint-enable no-control-regex */
+
+export class Terminal {
+  /** @type {string[]} */
+  scrollback = [];
+  row = 0;
+  column = 0;
+  /** Whether the program expects the arrow keys in application mode. */
+  hasApplicationKeys = false;
+
+  #pending = "";
+  #saved = [0, 0];
+  #top = 0;
+  #bottom;
+
+  /** @param {number} width @param {number} height */
+  constructor(width, height) {
+    this.width = width;
+    this.height = height;
+    this.#bottom = height - 1;
+    /** @type {string[][]} */
+    this.lines = Array.from({ length: height }, () => this.#blank());
+  }
+
+  /** @param {string} text */
+  write(text) {
+    const input = this.#pending + text;
+    this.#pending = INCOMPLETE.exec(input)?.[0] ?? "";
+    const complete = input.slice(0, input.length - this.#pending.length);
+    for (const [token, parameters, command] of complete.matchAll(TOKEN)) {
+      if (command) this.#execute(command, parameters);
+      else if (token >= " ") this.#print(token);
+      else this.#control(token);
+    }
+    this.scrollback = this.scrollback.slice(-SCROLLBACK_LINES);
+  }
+
+  /** @returns {string[]} The text before the cursor, under it, and after it. */
+  get parts() {
+    const lines = this.lines.map((cells) => cells.join("").trimEnd());
+    const cells = this.lines[this.row];
+    const [left, right] = [cells.slice(0, this.column), cells.slice(this.column + 1)];
+    return [
+      [...this.scrollback, ...lines.slice(0, this.row), left.join("")].join("\n"),
+      cells[this.column] ?? " ",
+      [right.join("").trimEnd(), ...lines.slice(this.row + 1), ""].join("\n"),
+    ];
+  }
+
+  /** @param {number} count @returns {string[]} */
+  #blank(count = this.width) {
+    return Array(count).fill(" ");
+  }
+
+  /** @param {string} character */
+  #print(character) {
+    if (this.column === this.width) this.#control("\x1bE");
+    this.lines[this.row][this.column++] = character;
+  }
+
+  /** @param {string} token */
+  #control(token) {
+    const { row, column } = this;
+    if (["\n", "\x1bD", "\x1bE"].includes(token)) {
+      if (row !== this.#bottom) this.#move(row + 1, column);
+      else if (this.#top > 0) this.#moveLine(this.#top, row);
+      else this.scrollback.push(this.#moveLine(0, row));
+    }
+    if (token === "\r" || token === "\x1bE") this.column = 0;
+    if (token === "\b") this.#move(row, column - 1);
+    if (token === "\t") this.#move(row, column + 8 - (column % 8));
+    if (token === "\x1b7") this.#saved = [row, column];
+    if (token === "\x1b8") [this.row, this.column] = this.#saved;
+    if (token === "\x1bM" && row === this.#top) this.#moveLine(this.#bottom, row);
+    else if (token === "\x1bM") this.#move(row - 1, column);
+  }
+
+  /** @param {string} command @param {string} parameters */
+  #execute(command, parameters) {
+    const [mode, second] = parameters.split(";").map((text) => Number(text) || 0);
+    const count = Math.min(mode || 1, Math.max(this.width, this.height));
+    const { row, column } = this;
+    const cells = this.lines[row];
+    /** @type {Record<string, [number, number]>} */
+    const moves = {
+      A: [row - count, column], B: [row + count, column], C: [row, column + count],
+      D: [row, column - count], G: [row, count - 1], d: [count - 1, column], r: [0, 0],
+      H: [count - 1, (second || 1) - 1], f: [count - 1, (second || 1) - 1],
+    };
+    if (moves[command]) this.#move(...moves[command]);
+    if (parameters === "?1") this.hasApplicationKeys = command === "h";
+    if (command === "r") {
+      this.#bottom = Math.min(second || this.height, this.height) - 1;
+      this.#top = Math.min(count - 1, this.#bottom);
+    }
+    if ("JK".includes(command)) {
+      cells.fill(" ", mode ? 0 : column, mode === 1 ? column + 1 : this.width);
+    }
+    if (command === "J") {
+      const erased = this.lines.slice(mode ? 0 : row + 1, mode === 1 ? row : this.height);
+      for (const line of erased) line.fill(" ");
+    }
+    if (command === "P") cells.push(...cells.splice(column, count).fill(" "));
+    if (command === "@") cells.splice(column, 0, ...this.#blank(count));
+    cells.length = this.width;
+    for (let done = 0; done < count; done++) {
+      if (command === "L") this.#moveLine(this.#bottom, row);
+      if (command === "M") this.#moveLine(row, this.#bottom);
+    }
+  }
+
+  /** @param {number} row @param {number} column */
+  #move(row, column) {
+    this.row = Math.max(0, Math.min(row, this.height - 1));
+    this.column = Math.max(0, Math.min(column, this.width - 1));
+  }
+
+  /**
+   * Scrolls by removing one line and inserting a blank one.
+   * @param {number} from @param {number} to @returns {string} The removed text.
+   */
+  #moveLine(from, to) {
+    const [removed] = this.lines.splice(from, 1);
+    this.lines.splice(to, 0, this.#blank());
+    return removed.join("").trimEnd();
+  }
+}
+
+"""##,
   "/page/parts/actions.js": ##"""
 // Offers the few changes that the page can make, each only to a user whom RBAC allows it.
 
@@ -1082,7 +1277,7 @@ export function actionButtons(object) {
     });
 }
 
-function isAllowed({ verb, subresource }, { kind, metadata: { namespace, name } }) {
+export function isAllowed({ verb, subresource }, { kind, metadata: { namespace, name } }) {
   const { group, plural: resource } = KINDS.get(kind);
   const spec = { resourceAttributes: { verb, group, resource, subresource, namespace, name } };
   const body = { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec };
@@ -1128,6 +1323,65 @@ function deletion(pod) {
 }
 
 """##,
+  "/page/parts/canary.js": ##"""
+// @ts-check
+// Shows the state of a canary or blue-green rollout, with the actions of `keelson rollout`.
+
+import { request } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { objectPath } from "../model/objects.js";
+import { watch } from "../sources/watch.js";
+import { isAllowed } from "./actions.js";
+import { confirm } from "./dialog.js";
+import { badge, button } from "./widgets.js";
+
+/**
+ * @typedef {object} Rollout
+ * @property {string} kind
+ * @property {{ name: string, namespace: string, resourceVersion: string }} metadata
+ * @property {{ attempt?: object } & Record<"phase" | "message" | "failedRS" | "request", string>}
+ *   [status]
+ */
+
+/** @type {Record<string, string>} */
+const TONES = { Healthy: "good", Degraded: "bad", Paused: "wait", Progressing: "wait" };
+/** @type {Record<string, string>} */
+const EFFECTS = {
+  Promote: "This ends the pause and continues with the next step.",
+  Abort: "This returns all traffic to the stable version.",
+  Retry: "This starts the rolled-back version again from the first step.",
+};
+
+/** @param {{ kind: string, metadata: { name: string, namespace: string } }} workload */
+export function canary({ kind, metadata: { name, namespace } }) {
+  /** @type {Rollout[]} */
+  const rollouts = kind === "Deployment" ? watch("Rollout", namespace).items : [];
+  const rollout = rollouts.find(({ metadata }) => metadata.name === name);
+  if (!rollout?.status?.phase) return null;
+  const { phase, message, attempt, failedRS, request: pending } = rollout.status;
+  const mayAct = !pending && isAllowed({ verb: "patch", subresource: "status" }, rollout);
+  return h("section.card.panel.canary", {},
+    h("div.row", {},
+      badge({ tone: TONES[phase], word: phase }),
+      mayAct && [
+        attempt && phase === "Paused" && action("Promote", rollout),
+        attempt ? action("Abort", rollout) : failedRS && action("Retry", rollout),
+      ]),
+    h("p", {}, pending ? `Waiting for the rollout controller to ${pending}.` : message));
+}
+
+/** @param {string} verb @param {Rollout} rollout */
+function action(verb, rollout) {
+  const { name, resourceVersion } = rollout.metadata;
+  // A promotion applies only to the step that the user saw. An abort is always safe.
+  const metadata = verb === "Abort" ? {} : { resourceVersion };
+  const body = { metadata, status: { request: verb.toLowerCase() } };
+  const act = () => request(`${objectPath(rollout)}/status`, { method: "PATCH", body });
+  const question = { title: `${verb} ${name}?`, verb, content: EFFECTS[verb], act };
+  return button(verb, () => confirm(question), { key: verb });
+}
+
+"""##,
   "/page/parts/chart.js": ##"""
 // Draws the answer to a range query as lines.
 
@@ -1149,13 +1403,16 @@ export function chart({ result, start, end, step }, write) {
     .slice(0, SERIES_MAX)
     .sort((left, right) => naturally(left.name, right.name));
   const top = 1.1 * Math.max(...shown.map(({ peak }) => peak)) || 1;
+  const low = 1.1 * Math.min(0, ...shown.flatMap(({ values }) => values.map(({ value }) => value)));
+  const scale = { start, end, step, top, low };
+  const levels = [top, (top + low) / 2, low];
   const lines = shown.map(({ values }, index) => {
-    return h("path", { class: `series-${index}`, d: pathOf(values, { start, end, step, top }) });
+    return h("path", { class: `series-${index}`, d: pathOf(values, scale) });
   });
   const timeText = end - start < DAY_SECONDS ? clock : DAY_AND_TIME.format;
   return [
     h("div.chart", {},
-      h("div.levels", {}, [top, top / 2, 0].map((level) => h("small", {}, write(level)))),
+      h("div.levels", {}, levels.map((level) => h("small", {}, write(level)))),
       h("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": true },
         h("path.grid", { d: "M0 0h100M0 50h100M0 100h100" }), lines),
       h("div.spread", {}, [start, end].map((time) => h("small", {}, timeText(1000 * time))))),
@@ -1176,9 +1433,10 @@ function seriesOf({ metric, values: texts }) {
 }
 
 /** The line breaks where samples are missing, and a single sample is a dot. */
-function pathOf(values, { start, end, step, top }) {
+function pathOf(values, { start, end, step, top, low }) {
   return values.map(({ time, value }, index) => {
-    const point = `${(100 * (time - start)) / (end - start)} ${100 * (1 - value / top)}`;
+    const y = (100 * (top - value)) / (top - low);
+    const point = `${(100 * (time - start)) / (end - start)} ${y}`;
     return values[index - 1]?.time === time - step ? `L${point}` : `M${point}h0`;
   }).join("");
 }
@@ -1449,7 +1707,7 @@ import { family } from "../sources/family.js";
 import { callGraph } from "../sources/graph.js";
 import { podUsage } from "../sources/usage.js";
 import { find, watch } from "../sources/watch.js";
-import { actionButtons } from "./actions.js";
+import { actionButtons, isAllowed } from "./actions.js";
 import { eventsAbout } from "./events.js";
 import { explanation } from "./explanation.js";
 import { badge, button, facts, icon, notice, objectLink, omitted, placeholder } from "./widgets.js";
@@ -1494,6 +1752,13 @@ function viewLink(label, view, of) {
   return h("a.button", { href: addressOf(view, { of }) }, label);
 }
 
+function yamlLink({ kind, metadata: { namespace = "", name } }) {
+  const { group, plural } = KINDS.get(kind);
+  const resource = group ? `${plural}.${group}` : plural;
+  const parameters = { resource, of: `${namespace}/${name}` };
+  return h("a.button", { href: addressOf("resources", parameters) }, "YAML");
+}
+
 function details(object) {
   const pods = family().podsOf(object);
   const labels = pairsOf(object.metadata.labels).map((label) => h("code.chip", {}, label));
@@ -1502,6 +1767,9 @@ function details(object) {
       badge(healthWithPods(object, pods)),
       pods.length > 0 && viewLink("Logs", "logs", referenceTo(pods[0])),
       ROLLOUT_KINDS.includes(object.kind) && viewLink("Rollout", "rollouts", referenceTo(object)),
+      object.kind === "Pod" && isAllowed({ verb: "create", subresource: "exec" }, object)
+        && viewLink("Shell", "shell", referenceTo(object)),
+      yamlLink(object),
       actionButtons(object)),
     object.kind !== "CronJob" && section("State", [explanation(object)]),
     section("Overview", [factsOf(object)]),
@@ -1617,7 +1885,7 @@ export function listenToKeyboard() {
 export function showKeys() {
   const keys = (...names) => names.map((name) => h("kbd", {}, name));
   const content = facts(
-    [[keys("0"), "–", keys("9", "t")], "Go to a view"],
+    [[keys("0"), "–", keys("9", "t", "r", "s", "b")], "Go to a view"],
     [keys("←", "↓", "↑", "→"), "Move between items (also h j k l)"],
     [keys("Enter"), "Open the details"],
     [keys("Esc"), "Close the details or clear the filter"],
@@ -1923,6 +2191,16 @@ export function choice(parameter, options, chosen) {
     }));
 }
 
+/** Shows a text field whose button sets a parameter of the address. */
+export function searchField(name, label, value, verb) {
+  const onsubmit = (event) => {
+    event.preventDefault();
+    go({ [name]: new FormData(event.target).get(name).trim() });
+  };
+  const props = { name, value, placeholder: label, "aria-label": label, spellcheck: "false" };
+  return h("form.row.search", { onsubmit }, h("input", props), h("button.button", {}, verb));
+}
+
 /** Shows rows of cells under these titles. On a phone each row becomes a list. */
 export function table(titles, rows) {
   const cell = (content, column) => h("td", { "data-title": titles[column] }, content);
@@ -2054,6 +2332,7 @@ class Family {
 
 import { remembered } from "../core/screen.js";
 import { callsAmong } from "../model/calls.js";
+import { isGenerated } from "../model/compose.js";
 import { family } from "./family.js";
 import { watch } from "./watch.js";
 
@@ -2067,7 +2346,11 @@ export function callGraph() {
     namespaces: watch("Namespace").items,
   };
   return remembered("calls", Object.values(objects), () => ({
-    nodes: [...objects.ingresses, ...objects.workloads, ...objects.services],
+    nodes: [
+      ...objects.ingresses,
+      ...objects.workloads,
+      ...objects.services.filter((service) => !isGenerated(service)),
+    ],
     edges: callsAmong(objects),
   }));
 }
@@ -2219,6 +2502,70 @@ class Reading {
       this.staleSince = this.isLoaded ? (this.staleSince ?? Date.now()) : null;
       return isOutage(error) ? RETRY_SECONDS.outage : RETRY_SECONDS.refusal;
     }
+  }
+}
+
+"""##,
+  "/page/sources/shell.js": ##"""
+// @ts-check
+// Runs a shell in a container, with the WebSocket protocol of `kubectl exec`.
+
+import { openSocket } from "../core/api.js";
+import { redraw } from "../core/screen.js";
+import { Terminal } from "../model/terminal.js";
+
+const CHANNELS = { input: 0, output: 1, status: 3, size: 4 };
+const SCRIPT = "export TERM=vt100; command -v bash >/dev/null && exec bash; exec sh";
+
+export class Shell {
+  /** @type {Terminal | null} */
+  terminal = null;
+  isOpen = false;
+  /** The reason why the last session ended. */
+  message = "";
+  /** @type {WebSocket | null} */
+  #socket = null;
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    signal.addEventListener("abort", () => this.close());
+  }
+
+  /** @param {string} podPath @param {string} container @param {[number, number]} size */
+  open(podPath, container, [Width, Height]) {
+    const query = new URLSearchParams({ container, stdin: "true", stdout: "true", tty: "true" });
+    for (const word of ["sh", "-c", SCRIPT]) query.append("command", word);
+    const socket = openSocket(`${podPath}/exec?${query}`, "v4.channel.k8s.io");
+    const [terminal, decoder] = [new Terminal(Width, Height), new TextDecoder()];
+    this.#socket = socket;
+    Object.assign(this, { terminal, isOpen: true, message: "" });
+    let reason = "Cannot connect. Check that the container is running.";
+    socket.binaryType = "arraybuffer";
+    socket.onopen = () => {
+      reason = "The connection was closed.";
+      this.send(JSON.stringify({ Width, Height }), CHANNELS.size);
+    };
+    socket.onmessage = ({ data }) => {
+      const [channel] = new Uint8Array(data);
+      const text = decoder.decode(data.slice(1), { stream: true });
+      if (channel !== CHANNELS.status) terminal.write(text);
+      else if (text) reason = JSON.parse(text).message ?? "The shell has exited.";
+      redraw();
+    };
+    socket.onclose = () => {
+      Object.assign(this, { isOpen: false, message: reason });
+      redraw();
+    };
+  }
+
+  /** @param {string} text @param {number} channel */
+  send(text, channel = CHANNELS.input) {
+    if (this.#socket?.readyState !== WebSocket.OPEN) return;
+    this.#socket.send(new TextEncoder().encode(String.fromCharCode(channel) + text));
+  }
+
+  close() {
+    this.#socket?.close();
   }
 }
 
@@ -2975,6 +3322,7 @@ input, select, .button {
   background: color-mix(in srgb, var(--fill) 11%, transparent);
 
   &:hover, &[aria-current] { background: color-mix(in srgb, var(--fill) 24%, transparent); }
+  .notes { flex: 1; font-size: 12px; }
   small { flex: none; margin-left: auto; color: var(--ink, var(--muted)); }
 }
 
@@ -3032,6 +3380,26 @@ input, select, .button {
   .bad { color: var(--ink); }
   time { flex: none; color: var(--muted); user-select: none; }
 }
+
+/* Shell, keys and queries */
+
+/* The reversed direction keeps the newest output in view. */
+.terminal {
+  position: relative;
+  display: flex;
+  flex-direction: column-reverse;
+  height: calc(100dvh - 210px);
+  background: var(--sunken);
+  overflow: auto;
+
+  pre { flex: 1 0 auto; }
+  textarea { position: absolute; width: 1px; height: 1px; opacity: 0; }
+  &:focus-within .cursor { background: var(--text); color: var(--page); }
+}
+
+.search input { flex: 1; font-family: var(--mono); }
+.value { align-content: start; overflow-wrap: anywhere; }
+[data-view="resources"] table { table-layout: auto; overflow-wrap: anywhere; }
 
 /* Why */
 
@@ -3148,7 +3516,7 @@ function content(certificates) {
     figures(
       ["Next expiry", timeLeft(Math.min(...shown.map(({ left }) => left)))],
       ["Need attention", troubled, troubled > 0 && "bad"],
-      ["CAs", authorities.length],
+      ["CAs", new Set(authorities.map(({ subject, notAfter }) => subject + notAfter)).size],
       ["Certificates", leaves.length]),
     list("CA", authorities),
     list("Certificate", leaves),
@@ -3290,11 +3658,14 @@ function gap({ end, message }) {
 
 import { certificatesView } from "./certificates.js";
 import { historyView } from "./history.js";
+import { keysView } from "./keys.js";
 import { logsView } from "./logs.js";
 import { metricsView } from "./metrics.js";
 import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
+import { resourcesView } from "./resources.js";
 import { rolloutsView } from "./rollouts.js";
+import { shellView } from "./shell.js";
 import { statusView } from "./status.js";
 import { storeView } from "./store.js";
 import { topologyView } from "./topology.js";
@@ -3302,8 +3673,105 @@ import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
-  pipelinesView, statusView, historyView,
+  pipelinesView, statusView, historyView, resourcesView, shellView, keysView,
 ];
+
+"""##,
+  "/page/views/keys.js": ##"""
+// @ts-check
+// Browses the store's keys, and shows desired state next to actual state.
+
+import { h } from "../core/dom.js";
+import { go, route } from "../core/route.js";
+import { button, choice, heading, picker, placeholder, searchField } from "../parts/widgets.js";
+import { reading } from "../sources/reading.js";
+import { watch } from "../sources/watch.js";
+
+/**
+ * @typedef {object} Entry
+ * @property {string} key
+ * @property {number} [revision]
+ * @property {unknown} [value]
+ * @property {boolean} [isLeased]
+ * @property {boolean} [isMissing]
+ * @property {boolean} [isHidden]
+ */
+
+const ROOTS = ["/nodes/", "/registry/", "/allocations/", "/election/"];
+const NODE_KEY = /^(\/nodes\/[^/]+)\/(?:desired|actual)(\/.+\/.+)$/;
+
+export const keysView = {
+  id: "keys",
+  key: "b",
+  title: "Keys",
+  icon: "M3 4h5.5v12H3zM11.5 4H17v12h-5.5z",
+  draw() {
+    const prefix = route.prefix ?? ROOTS[0];
+    const after = route.after?.startsWith(prefix) ? route.after : "";
+    const source = read({ prefix, after });
+    return [
+      heading("Keys", "The store's keys, with desired state next to actual state.",
+        choice("prefix", ROOTS.map((root) => [root, root]), prefix)),
+      searchField("prefix", "Key prefix", prefix, "List"),
+      placeholder(source) ?? content(prefix, after, source.value),
+    ];
+  },
+};
+
+/** @param {Record<string, string>} query */
+function read(query) {
+  return reading(`/page/api/keys?${new URLSearchParams(query)}`, { seconds: 2 });
+}
+
+/** @param {string} prefix @param {string} after @param {{ keys: Entry[], more: boolean }} page */
+function content(prefix, after, { keys, more }) {
+  /** @type {{ metadata: { uid: string, name: string } }[]} */
+  const pods = watch("Pod", "").items;
+  const names = new Map(pods.map(({ metadata }) => [metadata.uid, metadata.name]));
+  const entries = keys.map(({ key }) => {
+    const cut = key.lastIndexOf("/") + 1;
+    const name = names.get(key.slice(cut)) ?? key.slice(cut);
+    return { id: key, name, note: key.slice(0, cut), tone: "idle" };
+  });
+  const chosen = route.of?.startsWith(prefix) ? route.of : keys[0]?.key;
+  return [
+    h("div.row", {},
+      after && button("First page", () => go({ after: "" })),
+      more && button("Next page", () => go({ after: keys.at(-1)?.key, of: "" }))),
+    h("div.split", {}, picker(entries, chosen), chosen && comparison(chosen)),
+  ];
+}
+
+/** @param {string} key */
+function comparison(key) {
+  const [, node, rest] = NODE_KEY.exec(key) ?? [];
+  if (node) {
+    // A node reports on all of its Ingresses in one key.
+    const actual = rest.startsWith("/ingress/") ? "/ingress" : rest;
+    return h("div.columns", {},
+      panel("Desired", `${node}/desired${rest}`), panel("Actual", `${node}/actual${actual}`));
+  }
+  const { status, ...desired } = read({ key }).value?.value ?? {};
+  if (!status || !desired.spec) return panel("Value", key);
+  return h("div.columns", {}, panel("Desired", key, desired), panel("Actual", key, { status }));
+}
+
+/** @param {string} title @param {string} key @param {unknown} [part] The part to show. */
+function panel(title, key, part) {
+  const source = read({ key });
+  /** @type {Entry} */
+  const { revision, value, isLeased, isMissing, isHidden } = source.value ?? {};
+  const json = JSON.stringify(part ?? value, (name, field) => {
+    return name === "managedFields" ? undefined : field;
+  }, 2);
+  return h("section.card.panel.value", { key: title },
+    h("h3", {}, title),
+    h("small", {}, key, revision && ` · revision ${revision}`, isLeased && " · leased"),
+    placeholder(source),
+    isMissing && h("p.muted", {}, "This key does not exist."),
+    isHidden && h("p.muted", {}, "The value is hidden because it can contain secrets."),
+    json && h("pre", {}, json));
+}
 
 """##,
   "/page/views/logs.js": ##"""
@@ -3447,13 +3915,16 @@ import { passesFilter, route } from "../core/route.js";
 import { ago, bytes, cores, rounded } from "../model/numbers.js";
 import { pairsOf } from "../model/objects.js";
 import { chart } from "../parts/chart.js";
-import { badge, choice, heading, notice, omitted, placeholder } from "../parts/widgets.js";
+import {
+  badge, choice, heading, notice, omitted, placeholder, searchField, table,
+} from "../parts/widgets.js";
 import { reading } from "../sources/reading.js";
 
 const PROMETHEUS = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1";
 const RANGE_SECONDS = new Map([["15m", 900], ["1h", 3600], ["1d", 86400], ["14d", 14 * 86400]]);
 const POINTS = 150;
 const ALERTS_MAX = 50;
+const SERIES_MAX = 100;
 
 export const metricsView = {
   id: "metrics",
@@ -3477,8 +3948,28 @@ function content(alerts, seconds) {
     return notice("Monitoring is not enabled", offer, "keelson addon enable monitoring");
   }
   return placeholder(alerts) ?? [
+    searchField("query", "PromQL expression, such as sum by (job) (up)", route.query ?? "", "Run"),
+    route.query && queryResult(route.query, seconds),
     alertList(alerts.value.data.alerts),
     h("div.columns", {}, chartsOver(seconds).map((wanted) => chartPanel(wanted, seconds))),
+  ];
+}
+
+function queryResult(query, seconds) {
+  const source = reading(`${PROMETHEUS}/query?${new URLSearchParams({ query })}`, { seconds: 10 });
+  if ([400, 422].includes(source.error?.status)) {
+    return h("p.failure", { role: "alert" }, source.error.message);
+  }
+  if (!source.isLoaded) return placeholder(source);
+  const { resultType, result } = source.value.data;
+  const series = ["scalar", "string"].includes(resultType) ? [{ value: result }] : result;
+  const rows = series.slice(0, SERIES_MAX).map(({ metric, value, values = [value] }) => {
+    return [h("code", {}, pairsOf(metric).join(" ")), values.map(([, text]) => text).join(" ")];
+  });
+  return [
+    ["scalar", "vector"].includes(resultType) && chartPanel(["Result", query, rounded], seconds),
+    rows.length > 0 && table(["Series", "Value"], rows),
+    omitted(series.length - rows.length, "Use a more specific query."),
   ];
 }
 
@@ -3600,8 +4091,8 @@ import { reasonOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { route } from "../core/route.js";
 import { healthOf } from "../model/health.js";
-import { bytes, cores, counted, grouped, quantity } from "../model/numbers.js";
-import { naturally, qualifiedName } from "../model/objects.js";
+import { ago, bytes, cores, counted, grouped, quantity } from "../model/numbers.js";
+import { containerStatusesOf, naturally, qualifiedName } from "../model/objects.js";
 import {
   badge, choice, figures, heading, inspecting, matchesFilter, meter, nothing, objectLink, omitted,
   placeholder, podCell,
@@ -3680,9 +4171,13 @@ function nodeCards(pods, palette) {
 }
 
 function namedTile(pod, { tone, word }) {
+  const restarts = containerStatusesOf(pod).reduce((sum, each) => sum + each.restartCount, 0);
+  const notes = [pod.metadata.namespace, ago(pod.metadata.creationTimestamp)];
+  if (restarts > 0) notes.push(counted(restarts, "restart"));
   return h("button.tile", { ...inspecting(pod), class: tone, title: qualifiedName(pod) },
     h("span.swatch", { class: tone }),
     h("span.clipped", {}, pod.metadata.name),
+    h("span.clipped.muted.notes", {}, notes.join(" · ")),
     h("small", {}, word));
 }
 
@@ -3710,6 +4205,127 @@ function gauges(node) {
 }
 
 """##,
+  "/page/views/resources.js": ##"""
+// @ts-check
+// Lists the objects of any kind with the columns of `kubectl get`, and shows one as YAML.
+
+import { request, requestJSON } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { go, passesFilter, route } from "../core/route.js";
+import { naturally } from "../model/objects.js";
+import { button, heading, nothing, notice, omitted, placeholder, table } from "../parts/widgets.js";
+import { reading } from "../sources/reading.js";
+
+/**
+ * @typedef {{ id: string, root: string, name: string, namespaced: boolean }} Resource
+ * @typedef {{ cells: unknown[], object: { metadata: { name: string, namespace?: string } } }} Row
+ * @typedef {{ name: string, priority?: number }} Column
+ * @typedef {{ columnDefinitions: Column[], rows?: Row[], metadata: { continue?: string } }} Table
+ */
+
+const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io";
+const FETCHED_MAX = 5000;
+const SHOWN_MAX = 300;
+
+export const resourcesView = {
+  id: "resources",
+  key: "r",
+  title: "Resources",
+  icon: "M3 4h14v12H3zM3 8h14M3 12h14M8 4v12",
+  draw() {
+    const source = reading("discovery", { seconds: 60, ask: discover });
+    /** @type {Resource[]} */
+    const resources = source.value ?? [];
+    const value = route.resource ?? "pods";
+    /** @param {{ target: HTMLSelectElement }} event */
+    const onchange = ({ target }) => go({ resource: target.value, of: "" });
+    const kinds = h("select", { id: "resource", "aria-label": "Resource", value, onchange },
+      resources.map(({ id }) => h("option", { key: id, value: id }, id)));
+    return [
+      heading("Resources", "Objects of any kind, and their YAML.", source.isLoaded && kinds),
+      placeholder(source) ?? content(resources.find(({ id }) => id === value)),
+    ];
+  },
+};
+
+/** @returns {Promise<Resource[]>} */
+async function discover() {
+  /** @type {{ groups: { name: string, versions: { groupVersion: string }[] }[] }} */
+  const { groups } = await requestJSON("/apis", {});
+  // One unavailable extension API server must not hide the other groups.
+  const lists = groups.flatMap(({ name, versions }) => versions.map(({ groupVersion }) => {
+    return resourcesAt(`/apis/${groupVersion}`, `.${name}`).catch(() => []);
+  }));
+  const all = (await Promise.all([resourcesAt("/api/v1", ""), ...lists])).flat();
+  return [...Map.groupBy(all, ({ id }) => id).values()]
+    .map(([preferred]) => preferred)
+    .sort((left, right) => naturally(left.id, right.id));
+}
+
+/** @param {string} root @param {string} suffix @returns {Promise<Resource[]>} */
+async function resourcesAt(root, suffix) {
+  /** @type {{ resources: { name: string, namespaced: boolean, verbs: string[] }[] }} */
+  const { resources } = await requestJSON(root, {});
+  return resources
+    .filter(({ name, verbs }) => !name.includes("/") && verbs.includes("list"))
+    .map(({ name, namespaced }) => ({ id: name + suffix, root, name, namespaced }));
+}
+
+/** @param {Resource} resource @param {string | undefined} namespace */
+function pathOf({ root, name, namespaced }, namespace) {
+  const scope = namespaced && namespace ? `/namespaces/${encodeURIComponent(namespace)}` : "";
+  return `${root}${scope}/${name}`;
+}
+
+/** @param {Resource | undefined} resource */
+function content(resource) {
+  if (!resource) return notice("Unknown resource", "Choose a resource from the list.");
+  if (route.of) return manifest(resource, route.of.split("/"));
+  const path = `${pathOf(resource, route.namespace)}?limit=${FETCHED_MAX}`;
+  const source = reading(path, { seconds: 3, ask: () => requestJSON(path, { accept: TABLE }) });
+  return placeholder(source) ?? list(resource, source.value);
+}
+
+/** @param {Resource} resource @param {Table} response */
+function list(resource, { columnDefinitions: columns, rows, metadata }) {
+  if (!columns) return notice("No table available", "", `kubectl get ${resource.id}`);
+  const found = (rows ?? []).filter(({ cells, object }) => {
+    return passesFilter(object.metadata.namespace, ...cells);
+  });
+  const skipped = resource.namespaced && !route.namespace ? 0 : 1;
+  const titles = columns.filter(({ priority }) => !priority).map(({ name }) => name);
+  const shown = found.slice(0, SHOWN_MAX).map(({ cells, object }) => {
+    const { namespace = "", name } = object.metadata;
+    const [first, ...rest] = cells
+      .filter((_, index) => !columns[index].priority)
+      .map((cell) => String(cell ?? ""));
+    const of = `${namespace}/${name}`;
+    const link = h("button.link", { "data-item": of, onclick: () => go({ of }) }, first || name);
+    return [namespace, link, ...rest].slice(skipped);
+  });
+  return [
+    shown.length ? table(["Namespace", ...titles].slice(skipped), shown) : nothing(resource.name),
+    omitted(found.length - shown.length),
+    metadata.continue && h("p.footnote", {}, `Only the first ${FETCHED_MAX} objects were read.`),
+  ];
+}
+
+/** @param {Resource} resource @param {string[]} reference */
+function manifest(resource, [namespace, name]) {
+  const path = `${pathOf(resource, namespace)}/${encodeURIComponent(name)}`;
+  const ask = async () => (await request(path, { accept: "application/yaml" })).text();
+  const source = reading(`yaml ${path}`, { seconds: 3, ask });
+  // As in kubectl's output, metadata.managedFields is left out.
+  const text = source.value?.replace(/^ {2}managedFields:\n( {2}[ -].*\n)*/m, "");
+  const yaml = h("pre.yaml", {}, text);
+  return h("section.card.panel", { key: path },
+    h("div.spread", {}, h("h2", {}, name), button("Back to the list", () => go({ of: "" }))),
+    placeholder(source) ?? (resource.id === "secrets"
+      ? h("details", {}, h("summary", {}, "Show the Secret and its values"), yaml)
+      : yaml));
+}
+
+"""##,
   "/page/views/rollouts.js": ##"""
 // Shows a workload's latest rollout on a time axis, with its revisions and events.
 
@@ -3720,6 +4336,7 @@ import { ago, counted } from "../model/numbers.js";
 import { ROLLOUT_KINDS, referenceTo } from "../model/objects.js";
 import { revisionsOf } from "../model/revisions.js";
 import { actionButtons } from "../parts/actions.js";
+import { canary } from "../parts/canary.js";
 import { eventsAbout } from "../parts/events.js";
 import { explanation } from "../parts/explanation.js";
 import { timeline } from "../parts/timeline.js";
@@ -3765,6 +4382,7 @@ function rollout(workload) {
   return h("div.stack", { key: workload.metadata.uid },
     h("div.spread", {},
       h("h2", {}, objectLink(workload)), h("div.row", {}, actionButtons(workload))),
+    canary(workload),
     figures(
       ["Desired", wanted],
       ["Up to date", updated],
@@ -3790,6 +4408,134 @@ function revisionRow({ number, metadata, pods, cause, changes }, index) {
       cause && h("p", {}, cause),
       changes.map((change) => h("p.muted", {}, change))),
     h("small", {}, ago(metadata.creationTimestamp)));
+}
+
+"""##,
+  "/page/views/shell.js": ##"""
+// @ts-check
+// Shows a terminal with a shell in a container.
+
+import { h } from "../core/dom.js";
+import { route } from "../core/route.js";
+import { draw, use } from "../core/screen.js";
+import { healthOf } from "../model/health.js";
+import { objectPath, referenceTo } from "../model/objects.js";
+import { isAllowed } from "../parts/actions.js";
+import {
+  button, choice, heading, matchesFilter, nothing, notice, picker, placeholder,
+} from "../parts/widgets.js";
+import { Shell } from "../sources/shell.js";
+import { watch } from "../sources/watch.js";
+
+/**
+ * @typedef {object} Pod
+ * @property {string} kind
+ * @property {{ name: string, namespace: string, uid: string }} metadata
+ * @property {{ containers: { name: string }[] }} spec
+ * @property {{ phase: string }} status
+ */
+
+/** The size of a character in pixels, as set for `.terminal` in views.css. */
+const CELL = { width: 7.3, height: 18 };
+/** @type {Record<string, string>} */
+const KEYS = {
+  Enter: "\r", Backspace: "\x7f", Tab: "\t", Escape: "\x1b", Delete: "\x1b[3~", Home: "\x1b[H",
+  End: "\x1b[F", PageUp: "\x1b[5~", PageDown: "\x1b[6~",
+};
+/** @type {Record<string, string>} */
+const ARROWS = { ArrowUp: "A", ArrowDown: "B", ArrowRight: "C", ArrowLeft: "D" };
+
+export const shellView = {
+  id: "shell",
+  key: "s",
+  title: "Shell",
+  icon: "M3.5 5.5L8 10l-4.5 4.5M10 15h6.5",
+  draw() {
+    const subtitle = "A shell in a running container. Shift+Tab leaves the terminal.";
+    return [heading("Shell", subtitle), placeholder(watch("Pod")) ?? content(watch("Pod").items)];
+  },
+};
+
+/** @param {Pod[]} pods */
+function content(pods) {
+  const running = pods.filter((pod) => pod.status.phase === "Running" && matchesFilter(pod));
+  const entries = running.map((pod) => {
+    const { name, namespace } = pod.metadata;
+    return { id: referenceTo(pod), name, note: namespace, tone: healthOf(pod).tone };
+  });
+  route.of ??= entries[0]?.id;
+  if (!route.of) return nothing("running pods");
+  const pod = pods.find((found) => referenceTo(found) === route.of);
+  return h("div.split", {},
+    picker(entries, route.of), pod ? session(pod) : notice("Pod not found", "Choose another pod."));
+}
+
+/** @param {Pod} pod */
+function session(pod) {
+  if (isAllowed({ verb: "create", subresource: "exec" }, pod) === false) {
+    return notice("Permission denied", "A shell requires the permission to create pods/exec.");
+  }
+  const names = pod.spec.containers.map(({ name }) => name);
+  const container = names.includes(route.container) ? route.container : names[0];
+  const key = `shell ${pod.metadata.uid} ${container}`;
+  /** @type {Shell} */
+  const shell = use(key, (/** @type {AbortSignal} */ signal) => new Shell(signal));
+  // Only a click starts a shell, so a link cannot.
+  const connect = () => {
+    const { clientWidth = 0, clientHeight = 0 } = document.querySelector(".terminal") ?? {};
+    const columns = Math.max(Math.floor(clientWidth / CELL.width) - 6, 20);
+    const rows = Math.max(Math.floor(clientHeight / CELL.height) - 1, 5);
+    shell.open(objectPath(pod), container, [columns, rows]);
+    draw();
+    focusInput();
+  };
+  return h("section.card.console", { key },
+    h("header.row", {},
+      h("h2", {}, pod.metadata.name),
+      names.length > 1 && choice("container", names.map((name) => [name, name]), container),
+      shell.isOpen ? button("Disconnect", () => shell.close()) : button("Connect", connect),
+      h("small", { role: "status" }, shell.message)),
+    screen(shell));
+}
+
+/** @param {Shell} shell */
+function screen(shell) {
+  const [before, cursor, after] = shell.terminal?.parts ?? [];
+  /** @param {InputEvent & { target: HTMLTextAreaElement }} event */
+  const oninput = ({ target, isComposing }) => {
+    if (isComposing) return;
+    shell.send(target.value);
+    target.value = "";
+  };
+  const input = h("textarea", {
+    id: "keys",
+    "aria-label": "Terminal input",
+    autocapitalize: "off",
+    oninput,
+    onkeyup: oninput,
+    onkeydown: (/** @type {KeyboardEvent} */ event) => press(event, shell),
+  });
+  return h("div.terminal", { onclick: () => getSelection()?.isCollapsed && focusInput() },
+    input, h("pre", {}, before, h("span.cursor", {}, cursor), after));
+}
+
+function focusInput() {
+  document.getElementById("keys")?.focus();
+}
+
+/** @param {KeyboardEvent} event @param {Shell} shell */
+function press(event, shell) {
+  const { key, ctrlKey, altKey, shiftKey } = event;
+  event.stopPropagation();
+  let text = shiftKey && key === "Tab" ? "" : KEYS[key];
+  if (ARROWS[key]) text = `\x1b${shell.terminal?.hasApplicationKeys ? "O" : "["}${ARROWS[key]}`;
+  // Ctrl+V pastes, and some keyboards report AltGr as Ctrl+Alt.
+  if (ctrlKey && !altKey && /^[a-uw-z[\\\]]$/.test(key)) {
+    text = String.fromCharCode(key.charCodeAt(0) & 31);
+  }
+  if (!text) return;
+  event.preventDefault();
+  shell.send(text);
 }
 
 """##,
@@ -3956,7 +4702,7 @@ const ZOOM_MIN = 0.75;
 /** These lengths are in pixels, and agree with the rules for `.box` in views.css. */
 const BOX = { width: 216, head: 48, owner: 22, cells: 24 };
 const SERVICE_BOX = { width: 216, height: 30 };
-const BASES = { routes: "routes to", names: "named in env or args", allows: "NetworkPolicy" };
+const BASES = { routes: "routes to", names: "names or depends on", allows: "NetworkPolicy" };
 const SUBTITLE = "Connections and ownership, inferred from object specs rather than traffic.";
 
 export const topologyView = {

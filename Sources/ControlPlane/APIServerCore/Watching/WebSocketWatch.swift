@@ -34,24 +34,34 @@ public struct WebSocketWatch: Sendable {
 }
 
 extension HeaderFields {
+  private static let subprotocols: Bytes = "sec-websocket-protocol"
   private static let tokenPrefix = "base64url.bearer.authorization.k8s.io."
 
-  /// The fields with a bearer token moved from the WebSocket subprotocols to `authorization`.
-  /// Browsers cannot set that field. The token must not be echoed or forwarded as a subprotocol.
+  /// The fields with a bearer token or a dashboard key moved out of the WebSocket subprotocols.
+  /// Browsers cannot set other fields. A secret must not be echoed or forwarded as a subprotocol.
   public var withoutTokenSubprotocol: HeaderFields {
-    let name: Bytes = "sec-websocket-protocol"
-    guard self[name] != nil, case let offered = list(name),
-      let encoded = offered.lazy.compactMap({ $0.removingPrefix(Self.tokenPrefix) }).first
-    else { return self }
-    var fields = HeaderFields(filter { $0.name != name })
-    let others = offered.filter { !$0.hasPrefix(bytes: Self.tokenPrefix) }
-    if !others.isEmpty { fields.append(name, Bytes(others.joined(separator: ", "))) }
-    guard self["authorization"] == nil else { return fields }
+    guard self[Self.subprotocols] != nil else { return self }
+    var fields = self
+    if let key = fields.removeSubprotocol(prefix: DashboardCookie.keyField.text + ".") {
+      fields.append(DashboardCookie.keyField, Bytes(key))
+    }
+    guard let encoded = fields.removeSubprotocol(prefix: Self.tokenPrefix),
+      self["authorization"] == nil
+    else { return fields }
     // A value that is no token must fail to authenticate, and must not make the request anonymous.
     let token = Base64.decodeURL(encoded).flatMap { token in
       !token.isEmpty && token.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } ? token.text : nil
     }
     fields.append("authorization", Bytes("Bearer " + (token ?? "invalid")))
     return fields
+  }
+
+  private mutating func removeSubprotocol(prefix: String) -> String? {
+    let offered = list(Self.subprotocols)
+    guard let value = offered.compactMap({ $0.removingPrefix(prefix) }).first else { return nil }
+    self = HeaderFields(filter { $0.name != Self.subprotocols })
+    let others = offered.filter { !$0.hasPrefix(bytes: prefix) }
+    if !others.isEmpty { append(Self.subprotocols, Bytes(others.joined(separator: ", "))) }
+    return String(value)
   }
 }

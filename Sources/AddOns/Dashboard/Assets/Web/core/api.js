@@ -46,8 +46,9 @@ export async function signOut() {
 }
 
 /** Returns a successful response, and throws a `Refusal` for any other. `body` is sent as JSON. */
-export async function request(path, { method = "GET", body, signal } = {}) {
-  const headers = { "Keelson-Page-Key": localStorage.getItem(KEY_NAME) };
+export async function request(path, options = {}) {
+  const { method = "GET", body, signal, accept = "*/*" } = options;
+  const headers = { "Keelson-Page-Key": localStorage.getItem(KEY_NAME), Accept: accept };
   const bodyType = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   if (body) headers["Content-Type"] = bodyType;
   const response = await fetch(path, {
@@ -70,10 +71,17 @@ export async function requestJSON(path, { signal, ...options }) {
   return (await request(path, { ...options, signal: limited })).json();
 }
 
+/** Opens a WebSocket. Browsers cannot set its headers, so the key is sent as a subprotocol. */
+export function openSocket(path, protocol) {
+  const key = `${KEY_NAME}.${localStorage.getItem(KEY_NAME)}`;
+  return new WebSocket(`wss://${location.host}${path}`, [protocol, key]);
+}
+
 async function refusalIn(response) {
   const text = await response.text();
   try {
-    return new Refusal(response.status, JSON.parse(text).message ?? text);
+    const { message, error } = JSON.parse(text);
+    return new Refusal(response.status, message ?? error ?? text);
   } catch {
     return new Refusal(response.status, text);
   }

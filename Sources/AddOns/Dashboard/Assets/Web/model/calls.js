@@ -5,7 +5,8 @@
 //   names    the workload's variables or arguments hold the Service's host name
 //   allows   a NetworkPolicy lets the one workload connect to the other
 
-import { containersOf, qualifiedName, selects, templateOf } from "./objects.js";
+import { dependenciesOf, isGenerated, targetsByName } from "./compose.js";
+import { containersOf, selects, templateOf } from "./objects.js";
 
 const HOST_NAME = /(?<![\w.-])[a-z0-9][a-z0-9.-]*(?![\w.-]|:\/\/)/g;
 /** A word is taken for a host only in such surroundings, so that `USER=postgres` calls nobody. */
@@ -15,13 +16,15 @@ const URL_USER = /\/\/[^\s/@]*@/g;
 const SERVICE_DOMAIN = /\.svc(\..*)?$/;
 
 export function callsAmong({ ingresses, services, workloads, policies, namespaces }) {
-  const serviceNamed = new Map(services.map((service) => [qualifiedName(service), service]));
+  const serviceNamed = targetsByName(services, workloads);
+  const written = (objects) => objects.filter((object) => !isGenerated(object));
   const residents = Map.groupBy(workloads, (workload) => workload.metadata.namespace);
   const edges = [
     ...ingresses.flatMap((ingress) => backendsOf(ingress, serviceNamed)),
-    ...services.flatMap((service) => selectionsOf(service, residents)),
+    ...written(services).flatMap((service) => selectionsOf(service, residents)),
     ...workloads.flatMap((workload) => mentionsBy(workload, serviceNamed)),
-    ...policies.flatMap((policy) => allowancesOf(policy, residents, namespaces)),
+    ...workloads.flatMap((workload) => dependenciesOf(workload, serviceNamed)),
+    ...written(policies).flatMap((policy) => allowancesOf(policy, residents, namespaces)),
   ].filter(({ source, target }) => target && source !== target);
   const pairs = Map.groupBy(edges, (edge) => edge.source.metadata.uid + edge.target.metadata.uid);
   return [...pairs.values()].map(([first]) => first);

@@ -17,6 +17,7 @@ export const KINDS = new Map([
   ["Pod", { group: "", plural: "pods" }],
   ["ReplicaSet", { group: "apps", plural: "replicasets" }],
   ["ReplicationController", { group: "", plural: "replicationcontrollers" }],
+  ["Rollout", { group: "keelson.dev", plural: "rollouts" }],
   ["Service", { group: "", plural: "services" }],
   ["StatefulSet", { group: "apps", plural: "statefulsets" }],
 ]);

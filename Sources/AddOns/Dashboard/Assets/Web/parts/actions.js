@@ -27,7 +27,7 @@ export function actionButtons(object) {
     });
 }
 
-function isAllowed({ verb, subresource }, { kind, metadata: { namespace, name } }) {
+export function isAllowed({ verb, subresource }, { kind, metadata: { namespace, name } }) {
   const { group, plural: resource } = KINDS.get(kind);
   const spec = { resourceAttributes: { verb, group, resource, subresource, namespace, name } };
   const body = { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec };

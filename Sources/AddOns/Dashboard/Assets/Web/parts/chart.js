@@ -18,13 +18,16 @@ export function chart({ result, start, end, step }, write) {
     .slice(0, SERIES_MAX)
     .sort((left, right) => naturally(left.name, right.name));
   const top = 1.1 * Math.max(...shown.map(({ peak }) => peak)) || 1;
+  const low = 1.1 * Math.min(0, ...shown.flatMap(({ values }) => values.map(({ value }) => value)));
+  const scale = { start, end, step, top, low };
+  const levels = [top, (top + low) / 2, low];
   const lines = shown.map(({ values }, index) => {
-    return h("path", { class: `series-${index}`, d: pathOf(values, { start, end, step, top }) });
+    return h("path", { class: `series-${index}`, d: pathOf(values, scale) });
   });
   const timeText = end - start < DAY_SECONDS ? clock : DAY_AND_TIME.format;
   return [
     h("div.chart", {},
-      h("div.levels", {}, [top, top / 2, 0].map((level) => h("small", {}, write(level)))),
+      h("div.levels", {}, levels.map((level) => h("small", {}, write(level)))),
       h("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": true },
         h("path.grid", { d: "M0 0h100M0 50h100M0 100h100" }), lines),
       h("div.spread", {}, [start, end].map((time) => h("small", {}, timeText(1000 * time))))),
@@ -45,9 +48,10 @@ function seriesOf({ metric, values: texts }) {
 }
 
 /** The line breaks where samples are missing, and a single sample is a dot. */
-function pathOf(values, { start, end, step, top }) {
+function pathOf(values, { start, end, step, top, low }) {
   return values.map(({ time, value }, index) => {
-    const point = `${(100 * (time - start)) / (end - start)} ${100 * (1 - value / top)}`;
+    const y = (100 * (top - value)) / (top - low);
+    const point = `${(100 * (time - start)) / (end - start)} ${y}`;
     return values[index - 1]?.time === time - step ? `L${point}` : `M${point}h0`;
   }).join("");
 }

@@ -12,7 +12,7 @@ import { family } from "../sources/family.js";
 import { callGraph } from "../sources/graph.js";
 import { podUsage } from "../sources/usage.js";
 import { find, watch } from "../sources/watch.js";
-import { actionButtons } from "./actions.js";
+import { actionButtons, isAllowed } from "./actions.js";
 import { eventsAbout } from "./events.js";
 import { explanation } from "./explanation.js";
 import { badge, button, facts, icon, notice, objectLink, omitted, placeholder } from "./widgets.js";
@@ -57,6 +57,13 @@ function viewLink(label, view, of) {
   return h("a.button", { href: addressOf(view, { of }) }, label);
 }
 
+function yamlLink({ kind, metadata: { namespace = "", name } }) {
+  const { group, plural } = KINDS.get(kind);
+  const resource = group ? `${plural}.${group}` : plural;
+  const parameters = { resource, of: `${namespace}/${name}` };
+  return h("a.button", { href: addressOf("resources", parameters) }, "YAML");
+}
+
 function details(object) {
   const pods = family().podsOf(object);
   const labels = pairsOf(object.metadata.labels).map((label) => h("code.chip", {}, label));
@@ -65,6 +72,9 @@ function details(object) {
       badge(healthWithPods(object, pods)),
       pods.length > 0 && viewLink("Logs", "logs", referenceTo(pods[0])),
       ROLLOUT_KINDS.includes(object.kind) && viewLink("Rollout", "rollouts", referenceTo(object)),
+      object.kind === "Pod" && isAllowed({ verb: "create", subresource: "exec" }, object)
+        && viewLink("Shell", "shell", referenceTo(object)),
+      yamlLink(object),
       actionButtons(object)),
     object.kind !== "CronJob" && section("State", [explanation(object)]),
     section("Overview", [factsOf(object)]),

@@ -35,7 +35,7 @@ export function listenToKeyboard() {
 export function showKeys() {
   const keys = (...names) => names.map((name) => h("kbd", {}, name));
   const content = facts(
-    [[keys("0"), "–", keys("9", "t")], "Go to a view"],
+    [[keys("0"), "–", keys("9", "t", "r", "s", "b")], "Go to a view"],
     [keys("←", "↓", "↑", "→"), "Move between items (also h j k l)"],
     [keys("Enter"), "Open the details"],
     [keys("Esc"), "Close the details or clear the filter"],

@@ -57,6 +57,16 @@ export function choice(parameter, options, chosen) {
     }));
 }
 
+/** Shows a text field whose button sets a parameter of the address. */
+export function searchField(name, label, value, verb) {
+  const onsubmit = (event) => {
+    event.preventDefault();
+    go({ [name]: new FormData(event.target).get(name).trim() });
+  };
+  const props = { name, value, placeholder: label, "aria-label": label, spellcheck: "false" };
+  return h("form.row.search", { onsubmit }, h("input", props), h("button.button", {}, verb));
+}
+
 /** Shows rows of cells under these titles. On a phone each row becomes a list. */
 export function table(titles, rows) {
   const cell = (content, column) => h("td", { "data-title": titles[column] }, content);

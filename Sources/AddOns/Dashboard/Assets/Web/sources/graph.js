@@ -2,6 +2,7 @@
 
 import { remembered } from "../core/screen.js";
 import { callsAmong } from "../model/calls.js";
+import { isGenerated } from "../model/compose.js";
 import { family } from "./family.js";
 import { watch } from "./watch.js";
 
@@ -15,7 +16,11 @@ export function callGraph() {
     namespaces: watch("Namespace").items,
   };
   return remembered("calls", Object.values(objects), () => ({
-    nodes: [...objects.ingresses, ...objects.workloads, ...objects.services],
+    nodes: [
+      ...objects.ingresses,
+      ...objects.workloads,
+      ...objects.services.filter((service) => !isGenerated(service)),
+    ],
     edges: callsAmong(objects),
   }));
 }

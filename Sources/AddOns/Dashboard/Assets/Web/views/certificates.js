@@ -54,7 +54,7 @@ function content(certificates) {
     figures(
       ["Next expiry", timeLeft(Math.min(...shown.map(({ left }) => left)))],
       ["Need attention", troubled, troubled > 0 && "bad"],
-      ["CAs", authorities.length],
+      ["CAs", new Set(authorities.map(({ subject, notAfter }) => subject + notAfter)).size],
       ["Certificates", leaves.length]),
     list("CA", authorities),
     list("Certificate", leaves),

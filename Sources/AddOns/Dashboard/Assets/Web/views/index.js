@@ -5,11 +5,14 @@
 
 import { certificatesView } from "./certificates.js";
 import { historyView } from "./history.js";
+import { keysView } from "./keys.js";
 import { logsView } from "./logs.js";
 import { metricsView } from "./metrics.js";
 import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
+import { resourcesView } from "./resources.js";
 import { rolloutsView } from "./rollouts.js";
+import { shellView } from "./shell.js";
 import { statusView } from "./status.js";
 import { storeView } from "./store.js";
 import { topologyView } from "./topology.js";
@@ -17,5 +20,5 @@ import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
-  pipelinesView, statusView, historyView,
+  pipelinesView, statusView, historyView, resourcesView, shellView, keysView,
 ];

@@ -6,13 +6,16 @@ import { passesFilter, route } from "../core/route.js";
 import { ago, bytes, cores, rounded } from "../model/numbers.js";
 import { pairsOf } from "../model/objects.js";
 import { chart } from "../parts/chart.js";
-import { badge, choice, heading, notice, omitted, placeholder } from "../parts/widgets.js";
+import {
+  badge, choice, heading, notice, omitted, placeholder, searchField, table,
+} from "../parts/widgets.js";
 import { reading } from "../sources/reading.js";
 
 const PROMETHEUS = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1";
 const RANGE_SECONDS = new Map([["15m", 900], ["1h", 3600], ["1d", 86400], ["14d", 14 * 86400]]);
 const POINTS = 150;
 const ALERTS_MAX = 50;
+const SERIES_MAX = 100;
 
 export const metricsView = {
   id: "metrics",
@@ -36,8 +39,28 @@ function content(alerts, seconds) {
     return notice("Monitoring is not enabled", offer, "keelson addon enable monitoring");
   }
   return placeholder(alerts) ?? [
+    searchField("query", "PromQL expression, such as sum by (job) (up)", route.query ?? "", "Run"),
+    route.query && queryResult(route.query, seconds),
     alertList(alerts.value.data.alerts),
     h("div.columns", {}, chartsOver(seconds).map((wanted) => chartPanel(wanted, seconds))),
+  ];
+}
+
+function queryResult(query, seconds) {
+  const source = reading(`${PROMETHEUS}/query?${new URLSearchParams({ query })}`, { seconds: 10 });
+  if ([400, 422].includes(source.error?.status)) {
+    return h("p.failure", { role: "alert" }, source.error.message);
+  }
+  if (!source.isLoaded) return placeholder(source);
+  const { resultType, result } = source.value.data;
+  const series = ["scalar", "string"].includes(resultType) ? [{ value: result }] : result;
+  const rows = series.slice(0, SERIES_MAX).map(({ metric, value, values = [value] }) => {
+    return [h("code", {}, pairsOf(metric).join(" ")), values.map(([, text]) => text).join(" ")];
+  });
+  return [
+    ["scalar", "vector"].includes(resultType) && chartPanel(["Result", query, rounded], seconds),
+    rows.length > 0 && table(["Series", "Value"], rows),
+    omitted(series.length - rows.length, "Use a more specific query."),
   ];
 }
 

@@ -4,8 +4,8 @@ import { reasonOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { route } from "../core/route.js";
 import { healthOf } from "../model/health.js";
-import { bytes, cores, counted, grouped, quantity } from "../model/numbers.js";
-import { naturally, qualifiedName } from "../model/objects.js";
+import { ago, bytes, cores, counted, grouped, quantity } from "../model/numbers.js";
+import { containerStatusesOf, naturally, qualifiedName } from "../model/objects.js";
 import {
   badge, choice, figures, heading, inspecting, matchesFilter, meter, nothing, objectLink, omitted,
   placeholder, podCell,
@@ -84,9 +84,13 @@ function nodeCards(pods, palette) {
 }
 
 function namedTile(pod, { tone, word }) {
+  const restarts = containerStatusesOf(pod).reduce((sum, each) => sum + each.restartCount, 0);
+  const notes = [pod.metadata.namespace, ago(pod.metadata.creationTimestamp)];
+  if (restarts > 0) notes.push(counted(restarts, "restart"));
   return h("button.tile", { ...inspecting(pod), class: tone, title: qualifiedName(pod) },
     h("span.swatch", { class: tone }),
     h("span.clipped", {}, pod.metadata.name),
+    h("span.clipped.muted.notes", {}, notes.join(" · ")),
     h("small", {}, word));
 }
 

@@ -7,6 +7,7 @@ import { ago, counted } from "../model/numbers.js";
 import { ROLLOUT_KINDS, referenceTo } from "../model/objects.js";
 import { revisionsOf } from "../model/revisions.js";
 import { actionButtons } from "../parts/actions.js";
+import { canary } from "../parts/canary.js";
 import { eventsAbout } from "../parts/events.js";
 import { explanation } from "../parts/explanation.js";
 import { timeline } from "../parts/timeline.js";
@@ -52,6 +53,7 @@ function rollout(workload) {
   return h("div.stack", { key: workload.metadata.uid },
     h("div.spread", {},
       h("h2", {}, objectLink(workload)), h("div.row", {}, actionButtons(workload))),
+    canary(workload),
     figures(
       ["Desired", wanted],
       ["Up to date", updated],

@@ -18,7 +18,7 @@ const ZOOM_MIN = 0.75;
 /** These lengths are in pixels, and agree with the rules for `.box` in views.css. */
 const BOX = { width: 216, head: 48, owner: 22, cells: 24 };
 const SERVICE_BOX = { width: 216, height: 30 };
-const BASES = { routes: "routes to", names: "named in env or args", allows: "NetworkPolicy" };
+const BASES = { routes: "routes to", names: "names or depends on", allows: "NetworkPolicy" };
 const SUBTITLE = "Connections and ownership, inferred from object specs rather than traffic.";
 
 export const topologyView = {

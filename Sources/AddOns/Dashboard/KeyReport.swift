@@ -1,0 +1,60 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Registry
+import StoreClient
+
+/// The responses of `/page/api/keys`, with which the dashboard browses the store.
+struct KeyReport: Sendable {
+  let store: StoreClient
+
+  private static let roots = [
+    "/nodes/", "/registry/", "/allocations/", "/election/", "/network/policy/",
+  ]
+  private static let pageSize: Int64 = 100
+
+  /// Returns the value of `?key=`, or one page of the keys with `?prefix=` that follow `?after=`.
+  func json(for asked: DashboardRequest) async throws -> JSONValue {
+    // The keys hold objects of every kind, so a rule for the path alone would bypass RBAC.
+    try asked.check(AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*"))))
+    let path = asked.target["key"] ?? asked.target["prefix"] ?? ""
+    guard Self.roots.contains(where: { path.hasPrefix(bytes: $0) }) else {
+      throw APIStatus(
+        400, "BadRequest",
+        "the key must start with one of \(Self.roots.joined(separator: ", ")); use 'keelson store get' for other keys"
+      )
+    }
+    if asked.target["key"] != nil { return try await entry(path) }
+    var request = RangeRequest()
+    request.key = max(Bytes(path), asked.target["after"].map { Bytes($0 + "\0") } ?? Bytes())
+    request.rangeEnd = Bytes(Array(path.utf8) + [0xFF])
+    (request.limit, request.keysOnly) = (Self.pageSize, true)
+    let page = try await store.range(request)
+    return ["keys": .array(page.kvs.map(Self.summary)), "more": .bool(page.more)]
+  }
+
+  private func entry(_ key: String) async throws -> JSONValue {
+    guard let entry = try await store.get(Bytes(key)) else {
+      return ["key": .string(key), "isMissing": true]
+    }
+    var result = Self.summary(entry).object ?? JSONObject()
+    let parts = key.split(byte: "/")
+    // The record of an Ingress contains private keys and password hashes.
+    if parts.starts(with: ["registry", "secrets"])
+      || parts.dropFirst(2).starts(with: ["desired", "ingress"])
+    {
+      result["isHidden"] = true
+    } else {
+      result["value"] = (try? JSONValue(parsing: entry.value)) ?? .string(entry.value.text)
+    }
+    return .object(result)
+  }
+
+  private static func summary(_ entry: KeyValue) -> JSONValue {
+    [
+      "key": .string(entry.key.text), "revision": .number(JSONNumber(entry.modRevision)),
+      "isLeased": .bool(entry.lease != 0),
+    ]
+  }
+}
