@@ -102,6 +102,41 @@ struct Kubeconfig {
 
   private static let lists = ["clusters", "contexts", "users"]
 
+  /// Returns `keelson`, or `keelson2` and so on if other clusters use the earlier names. An entry
+  /// with the same address or CA belongs to the same cluster, or to one that it has replaced.
+  func availableName(for other: Kubeconfig) -> String {
+    let (own, clusters) = (other.value["clusters"]?[0]?["cluster"], value["clusters"]?.array ?? [])
+    let names = [Self.name] + (0..<clusters.count).map { "\(Self.name)\($0 + 2)" }
+    func cluster(_ name: String) -> JSONValue? {
+      clusters.first { $0["name"]?.string == name }?["cluster"]
+    }
+    let existing = ["certificate-authority-data", "server"].flatMap { field in
+      names.filter { cluster($0)?[field] == own?[field] }
+    }
+    return existing.first ?? names.first { cluster($0) == nil } ?? Self.name
+  }
+
+  /// Returns the configuration with `name` in place of `keelson` in all of its names.
+  func renamed(to name: String) -> Kubeconfig {
+    func rename(_ old: inout JSONValue?) {
+      if let suffix = old?.string?.removingPrefix(Self.name) { old = .string(name + suffix) }
+    }
+    var result = value.object ?? JSONObject()
+    rename(&result["current-context"])
+    for list in Self.lists {
+      let entries = (value[list]?.array ?? []).map { original -> JSONValue in
+        var entry = original.object ?? JSONObject()
+        rename(&entry["name"])
+        for field in ["cluster", "user"] where list == "contexts" {
+          entry.edit("context") { rename(&$0[field]) }
+        }
+        return .object(entry)
+      }
+      result[list] = .array(entries)
+    }
+    return Kubeconfig(value: .object(result))
+  }
+
   /// Takes the other's clusters, contexts and users, in place of those of the same names, and its
   /// choice of a context. Everything else stays as and where it is, a context's namespace too.
   mutating func merge(_ other: Kubeconfig) {

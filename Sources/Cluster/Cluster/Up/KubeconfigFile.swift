@@ -34,7 +34,8 @@ struct KubeconfigFile {
     let mode = isThere ? try Files.status(target).mode & 0o777 : 0o600
     let before = try read()
     var merged = before.config
-    merged.merge(addition)
+    let name = merged.availableName(for: addition)
+    merged.merge(addition.renamed(to: name))
     if merged.encoded != before.text {
       do throws(Errno) {
         if !isThere { try Files.makeFolders(Files.folder(of: target)) }
@@ -43,7 +44,7 @@ struct KubeconfigFile {
         throw CommandError("cannot write \(target): \(error)", advice: "omit --merge-kubeconfig")
       }
     }
-    return "added context \(Kubeconfig.name) to \(path) and set it as the current context"
+    return "added context \(name) to \(path) and set it as the current context"
   }
 
   /// A link stays one: what it points to is replaced.

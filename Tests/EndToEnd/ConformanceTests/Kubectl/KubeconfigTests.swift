@@ -41,6 +41,16 @@ extension Conformance {
         let before = try Files.read(file)
         try await cluster.expectSuccess(up)
         #expect(try Files.read(file) == before)
+        try await UpCluster.with { keelson, _ in
+          keelson.with([], environment: ["KUBECONFIG=\(file)"])
+        } _: { second in
+          try await second.expectSuccess(up)
+          #expect(try await ask("config", "current-context") == "keelson2\n")
+          // This would fail if both contexts led to one cluster.
+          for context in ["keelson", "keelson2"] {
+            _ = try await ask("--context", context, "create", "namespace", "once")
+          }
+        }
       }
     }
 
