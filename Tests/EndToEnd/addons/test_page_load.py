@@ -7,9 +7,9 @@ and times may reach three times the bounds, because CI may share its processors.
 import json
 import os
 import signal
-import subprocess
 import time
 
+import hollow
 import lab
 import page_rig
 
@@ -39,7 +39,7 @@ class Crowd(page_rig.BrowserCase):
 
     @classmethod
     def prepare(cls):
-        cls.start_hollow_nodes()
+        hollow.start_nodes(cls, NODES)
         for number in range(WORKLOADS):
             usage = f"cpu={1 + number ** 3 // 40}m,memory={8 + 5 * number}Mi"
             name, annotations = f"app-{number}", {"keelson.dev/hollow-usage": usage}
@@ -50,21 +50,6 @@ class Crowd(page_rig.BrowserCase):
             deployments = cls.get("", "deployments")["items"]
             return sum(each["status"].get("availableReplicas", 0) for each in deployments)
         lab.until(lambda: available() == PODS, f"{PODS} pods", seconds=300)
-
-    @classmethod
-    def start_hollow_nodes(cls):
-        with open(f"{cls.cluster.folder}/client.json") as file:
-            endpoints = ",".join(json.load(file)["endpoints"])
-        with open(f"{cls.cluster.folder}/logs/hollow.log", "w") as log:
-            agents = cls.enterClassContext(subprocess.Popen(
-                [lab.KEELSON, "agent", f"--hollow={NODES}", f"--endpoints={endpoints}",
-                 "--cacert=client-ca.crt", "--cert=clients/root.crt", "--key=clients/root.key",
-                 "--port=0", "--tls-cert-file=agents/hollow.crt", "--client-ca-file=agent-ca.crt",
-                 "--tls-private-key-file=agents/hollow.key", "--node-lease-duration=10m"],
-                cwd=f"{cls.cluster.folder}/pki", stdout=log, stderr=log))
-        cls.addClassCleanup(agents.kill)
-        lab.until(lambda: sum(map(lab.ready, cls.get("", "nodes")["items"])) == NODES,
-                  lambda: f"the hollow nodes: {cls.cluster.log('hollow')}")
 
     def hold(self, what, milliseconds, bound):
         print(f"{PODS} pods: the longest of {len(milliseconds)} {what} took "

@@ -32,6 +32,8 @@ struct ComponentCommand: Sendable {
       flags.declare(
         "config", .text,
         help: "KubeSchedulerConfiguration file with scheduling profiles and weights")
+      flags.declare(
+        "seed", .integer, help: "seed for choosing among nodes with equal scores (default: random)")
     }
     flags.declare(
       "master", .repeated,
@@ -132,11 +134,14 @@ struct ComponentCommand: Sendable {
     _ values: FlagValues, _ logger: Logger
   ) throws(BadFlag) -> [any Reconciler]? {
     guard isControllerManager else {
-      let configuration = try values.schedulerConfiguration("config")
+      var configuration = try values.schedulerConfiguration("config")
       for field in configuration.mootFields {
         logger.warn(
           "ignoring a setting in the --config file because it has no effect in Keelson",
           ["field": field])
+      }
+      if values.isGiven("seed") {
+        configuration.setSeed(UInt64(bitPattern: values.integer("seed")))
       }
       return ReconcilerTable.scheduler(configuration)
     }

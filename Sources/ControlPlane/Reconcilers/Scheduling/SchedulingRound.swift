@@ -102,14 +102,17 @@ struct SchedulingRound {
       return .nowhere(SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
     }
     let profile = profiles[applicant.scheduler] ?? SchedulerProfile()
+    var random =
+      profile.seed.map { PRNG(seed: pod.meta.name.utf8.reduce($0) { $0 &* 257 &+ UInt64($1) }) }
+      ?? PRNG(seed: context.random.next())
     var found: Int?
     if filters.volumes?.mayCreateLocalVolume == true {
       var strict = filters
       strict.volumes?.requiresLocalSpace = true
-      found = search.best(for: applicant, strict, profile, in: snapshot, random: &context.random)
+      found = search.best(for: applicant, strict, profile, in: snapshot, random: &random)
     }
     found =
-      found ?? search.best(for: applicant, filters, profile, in: snapshot, random: &context.random)
+      found ?? search.best(for: applicant, filters, profile, in: snapshot, random: &random)
     if let found { return settle(pod, filters, at: found) }
     let releases = filters.devices.map { devices.releases($0, for: pod) } ?? []
     return releases.isEmpty ? makeRoom(applicant, filters, profile) : .awaitsClaims(releases)

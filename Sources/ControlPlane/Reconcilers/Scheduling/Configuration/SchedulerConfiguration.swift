@@ -8,6 +8,11 @@ public struct SchedulerConfiguration: Sendable {
   /// The fields of the file that mean nothing here.
   public private(set) var mootFields: [String] = []
 
+  /// Makes the choice among equal nodes depend only on `seed` and the pod's name.
+  public mutating func setSeed(_ seed: UInt64) {
+    for name in profiles.keys { profiles[name]?.seed = seed }
+  }
+
   private static let moot = [
     "clientConnection", "parallelism", "podInitialBackoffSeconds", "podMaxBackoffSeconds",
     "leaderElection", "enableProfiling", "enableContentionProfiling", "delayCacheUntilActive",

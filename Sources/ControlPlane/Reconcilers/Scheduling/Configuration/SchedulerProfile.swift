@@ -1,5 +1,7 @@
 /// How pods are placed that ask for one scheduler by its name.
 struct SchedulerProfile {
+  /// The seed for choosing among nodes with equal scores; nil for a random choice.
+  var seed: UInt64?
   /// The weights that differ from Kubernetes' defaults; 0 switches a score off.
   var weights: [ScorePlugin: Int64] = [:]
   var resources = ResourceScores()
