@@ -37,17 +37,12 @@ struct Fleet {
     } catch let error as FlagError {
       throw BadFlag("\(path): cluster: \(error)")
     }
-    guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
-      throw CommandError(
-        "required program not found: ssh", advice: "run 'apt-get install -y openssh-client'")
-    }
     let settings = inventory.ssh
-    let flags = [
+    let ssh = try RemoteHost.ssh(options: [
       ("-F", settings.config.map(local)), ("-i", settings.key.map(local)), ("-l", settings.user),
-      ("-p", settings.port.map(String.init)), ("-o", "BatchMode=yes"), ("-o", "ConnectTimeout=10"),
-      ("-o", "ServerAliveInterval=15"),
-    ].flatMap { flag, value in value.map { [flag, $0] } ?? [] }
-    hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: [ssh, "-T"] + flags) }
+      ("-p", settings.port.map(String.init)),
+    ])
+    hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: ssh) }
     program = try read(try inventory.program.map(local) ?? Machine.executablePath())
     files = try inventory.files.mapValues { try read(local($0)) }
     func digest(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
@@ -153,15 +148,15 @@ struct Fleet {
 
   private func carryOut(_ change: FleetPlan.Change, on host: RemoteHost) throws {
     let own = host.entry.host
-    let identity = "--name \(own.name) --address \(own.address) --roles \(own.roles)"
     switch change {
     case .installProgram:
-      try host.write(program, to: RemoteHost.programPath, mode: "755", trial: #""$new" version"#)
+      try host.install(program: program)
     case .copy(let file, _):
       try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.folder)/\(file)", mode: "600")
     case .found:
       try host.run(
-        "keelson init \(identity) " + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
+        "keelson init \(host.identityFlags) "
+          + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
       )
     case .join:
       guard let registrar else {
@@ -171,16 +166,7 @@ struct Fleet {
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
       let line = try registrar.run(
         "KEELSON_REPLACE=\(own.name) keelson token create --ttl 2m --roles \(own.roles)")
-      guard
-        let token = line.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
-          .last
-      else {
-        throw CommandError(
-          "cannot get a join token: 'keelson token create' on the control plane host "
-            + "\(registrar.name) did not print one")
-      }
-      try host.run(
-        "keelson join \(registrar.entry.host.address) - \(identity)", input: Bytes("\(token)\n"))
+      try host.join(registrar.entry.host.address, tokenIn: line)
     case .start: try host.run("keelson up")
     case .upgrade: try host.run("keelson upgrade apply")
     case .conflict(let reason): throw CommandError(reason)

@@ -18,6 +18,30 @@ struct RemoteHost {
   private static let patience = Duration.seconds(900)
 
   var name: String { entry.host.name }
+  var identityFlags: String {
+    "--name \(name) --address \(entry.host.address) --roles \(entry.host.roles)"
+  }
+
+  /// Returns the command line of ssh with those options that have a value.
+  static func ssh(options: [(flag: String, value: String?)]) throws -> [String] {
+    guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
+      throw CommandError(
+        "required program not found: ssh", advice: "run 'apt-get install -y openssh-client'")
+    }
+    return [ssh, "-T"] + options.flatMap { flag, value in value.map { [flag, $0] } ?? [] }
+      + ["BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=15"].flatMap { ["-o", $0] }
+  }
+
+  func install(program: Bytes) throws {
+    try write(program, to: Self.programPath, mode: "755", trial: #""$new" version"#)
+  }
+
+  /// Runs `keelson join` with the token in the output of `keelson token create`.
+  @discardableResult
+  func join(_ address: IPv4Address, tokenIn text: String) throws -> String {
+    try run(
+      "keelson join \(address) - \(identityFlags)", input: Bytes("\(try JoinToken(in: text))\n"))
+  }
 
   /// Runs a shell command and returns its output. An error includes the last lines of stderr.
   @discardableResult

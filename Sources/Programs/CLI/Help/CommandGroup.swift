@@ -15,11 +15,14 @@ struct CommandGroup {
     CommandGroup(
       title: "Cluster", common: [.up, .status, .down, .initialize, .join, .upgrade],
       others: [
-        .token, .hosts, .settings, .node, .reset, .fleet, .certs, .backup, .backups, .restore,
+        .token, .hosts, .settings, .node, .reset, .fleet, .machine, .certs, .backup, .backups,
+        .restore,
       ]),
     CommandGroup(
       title: "Applications", common: [.apply, .get, .delete, .compose, .app],
-      others: [.plan, .image, .rollout, .pipeline, .demo, .service, .stack, .secret, .config]),
+      others: [
+        .plan, .image, .rollout, .pipeline, .demo, .swarmHosts, .service, .stack, .secret, .config,
+      ]),
     CommandGroup(
       title: "Troubleshooting",
       common: [.doctor, .why, .history, .logs, .exec, .page],
@@ -36,7 +39,8 @@ struct CommandGroup {
 
   /// The commands that only Keelson itself starts.
   static let internalCommands: [Command] = [
-    .supervise, .keeper, .podSupervisor, .supervisorTemplate, .probeRunner, .offers,
+    .supervise, .keeper, .podSupervisor, .supervisorTemplate, .probeRunner, .offers, .acme,
+    .builder,
   ]
 
   /// What to run instead of a command that users know from kubectl, Docker, k3s or etcdctl.
@@ -52,7 +56,6 @@ struct CommandGroup {
       "etcd-snapshot": "'keelson store snapshot'", "etcdctl": "'keelson store'",
       "kubectl": "kubectl itself (see 'keelson help install')",
       "server": "'keelson up' for one host, or 'keelson init' for several",
-      "swarm": "'keelson init' and 'keelson join' (see 'keelson help swarm')",
       "ps": "'keelson get pods'", "pods": "'keelson get pods'", "ui": "'keelson dashboard'",
       "build": "'keelson image build'", "pull": "'keelson image pull'",
       "push": "'keelson image push'", "restart": "'keelson down', then 'keelson up'",

@@ -126,3 +126,18 @@ struct Tokens {
       + (name.map { " --name \($0.shellWord)" } ?? "")
   }
 }
+
+extension JoinToken {
+  /// Finds the token in the output of `keelson token create`.
+  init(in text: String) throws {
+    guard
+      let token = text.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
+        .last
+    else {
+      throw CommandError(
+        "cannot get a join token: 'keelson token create' on the control plane host did not print one"
+      )
+    }
+    self = token
+  }
+}

@@ -17,6 +17,10 @@ public struct Inventory: Sendable {
     public let host: Host
     /// What ssh is told to connect to.
     public let destination: String
+
+    public init(host: Host, destination: String) {
+      (self.host, self.destination) = (host, destination)
+    }
   }
 
   /// What is nil here is left to the user's configuration of ssh.

@@ -1,0 +1,83 @@
+import Base
+import ClusterCore
+public import CommandKit
+import Linux
+
+extension Command {
+  public static let machine = Command(
+    CommandTable(
+      program: "keelson machine", summary: "Set up one host over SSH.", rows: [machineCreate]),
+    name: "machine")
+
+  private static let machineCreate = Command(
+    "create", summary: "Install Keelson on a host, and join it to this host's cluster."
+  ) {
+    var flags = FlagSet.ofCluster("keelson machine create", operands: "NAME")
+    flags.declare("generic-ip-address", .text, help: "IPv4 address of the host (required)")
+    flags.declare(
+      "generic-ssh-user", .text, help: "SSH user: root, or a user with passwordless sudo")
+    flags.declare("generic-ssh-port", .text, help: "SSH port")
+    flags.declare("generic-ssh-key", .text, help: "file with the SSH private key")
+    flags.declare("ssh-config", .text, help: "SSH configuration file")
+    flags.declare(
+      "driver", .text, default: "generic", help: "only generic, an existing host, is supported")
+    flags.declare(
+      "roles", .text, default: "node",
+      help: "roles of the host: \"all\", or a comma-separated list of store, control-plane and node"
+    )
+    flags.declare("no-join", .boolean, help: "only install the program; this needs no cluster")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      guard !values.boolean("no-join") else {
+        return onLoop { _ in
+          try RemoteHost(values).install()
+          say("Next, run 'keelson swarm init' or 'keelson swarm join' on that host.")
+          return 0
+        }
+      }
+      return runOnCluster(flags, arguments) { values, plan, directory, loop in
+        let (host, membership) = (try RemoteHost(values), try plan.requireMembership())
+        try plan.requireControlPlane()
+        try host.install()
+        let line = try await Tokens(plan: plan, folder: directory, loop: loop).joinCommand(
+          roles: host.entry.host.roles, lasting: .seconds(120))
+        say(try host.join(membership.host.address, tokenIn: line), terminator: "")
+        return 0
+      }
+    }
+  }
+}
+
+extension RemoteHost {
+  fileprivate init(_ values: FlagValues) throws {
+    guard values.text("driver") == "generic" else {
+      throw BadFlag(
+        "--driver: only generic is supported; create the host with your provider's tools")
+    }
+    guard values.operands.count == 1, let address = IPv4Address(values.text("generic-ip-address"))
+    else {
+      throw BadFlag("expected NAME and an IPv4 address in --generic-ip-address")
+    }
+    let host = Host(name: values.operands[0], address: address, roles: try values.roles())
+    if let objection = host.objection { throw BadFlag(objection) }
+    let options = [
+      ("-F", "ssh-config"), ("-i", "generic-ssh-key"), ("-l", "generic-ssh-user"),
+      ("-p", "generic-ssh-port"),
+    ]
+    self.init(
+      entry: Inventory.Entry(host: host, destination: "\(address)"),
+      ssh: try Self.ssh(options: options.map { ($0, values.givenText($1)) }))
+  }
+
+  fileprivate func install() throws {
+    let steps = Steps()
+    guard try !inspect(files: []).hasCluster else {
+      throw CommandError(
+        "\(entry.destination) already belongs to a cluster",
+        advice: "use 'keelson fleet apply' to repair or upgrade it")
+    }
+    try install(program: try Files.read(try Machine.executablePath()))
+    steps.done(name, "installed \(Self.programPath)")
+  }
+}

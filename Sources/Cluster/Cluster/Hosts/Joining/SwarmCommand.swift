@@ -1,0 +1,74 @@
+import Base
+import ClusterCore
+public import CommandKit
+
+extension Command {
+  /// Docker Swarm's names for `init`, `join` and `token create`.
+  public static let swarmHosts = Command(
+    CommandTable(
+      program: "keelson swarm",
+      summary: "Create or join a cluster with Docker Swarm-compatible commands.",
+      rows: [swarmInit, swarmJoin, swarmJoinToken]), name: "swarm")
+
+  private static let swarmInit = Command("init", summary: "Create a cluster, like keelson init.") {
+    hostFlags("keelson swarm init", operands: "")
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { initialize.run(hostArguments($0) + $0.operands) }
+  }
+
+  private static let swarmJoin = Command("join", summary: "Join a cluster, like keelson join.") {
+    var flags = hostFlags("keelson swarm join", operands: "ADDRESS")
+    flags.declare(
+      "token", .text, help: "join token, or - to read it from standard input (required)")
+    flags.declare(
+      "roles", .text, default: "node",
+      help: "roles of this host: node for a worker, all for a manager")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      let operands =
+        values.operands.map(withoutPort) + [values.givenText("token")].compactMap(\.self)
+      return join.run(hostArguments(values) + ["--roles", values.text("roles")] + operands)
+    }
+  }
+
+  private static let swarmJoinToken = Command(
+    "join-token", summary: "Create a join token, like keelson token create.",
+    operands: .words(["worker", "manager"])
+  ) {
+    var flags = FlagSet.ofCluster("keelson swarm join-token", operands: "worker|manager")
+    flags.declare("quiet", letter: "q", .boolean, help: "print only the token")
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
+      guard [["worker"], ["manager"]].contains(values.operands) else {
+        throw BadFlag("expected worker or manager")
+      }
+      let tokens = Tokens(plan: plan, folder: directory, loop: loop)
+      let line = try await tokens.joinCommand(roles: values.operands == ["worker"] ? .node : .all)
+      say(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
+      return 0
+    }
+  }
+
+  private static func hostFlags(_ command: String, operands: String) -> FlagSet {
+    var flags = FlagSet.ofCluster(command, operands: operands)
+    flags.declare(
+      "advertise-addr", .text, help: "IPv4 address that other hosts use to reach this host")
+    flags.declare("name", .text, help: "name of this host and its Node (default: the hostname)")
+    return flags
+  }
+
+  private static func hostArguments(_ values: FlagValues) -> [String] {
+    let given = [
+      ("dir", values.givenText("dir")), ("name", values.givenText("name")),
+      ("address", values.givenText("advertise-addr").map(withoutPort)),
+    ]
+    return given.compactMap { flag, value in value.map { "--\(flag)=\($0)" } }
+  }
+
+  /// Removes Docker's standard port, which scripts often include.
+  private static func withoutPort(_ address: String) -> String {
+    address.hasSuffix(bytes: ":2377") ? String(address.dropLast(5)) : address
+  }
+}
