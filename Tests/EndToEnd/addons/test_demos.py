@@ -18,6 +18,7 @@ FINDINGS = {
     "storage": r"(?s)bound to pvc-.*writer wrote (\S+).*reader wrote \1",
     "batch": r"(?s)sum-0-\S+ on n\d wrote 31375.*500500",
     "undo": r"(?s)writer wrote (\S+).*kubernetes-admin deleted it.*reader wrote \1",
+    "limits": r"(?s)nr_throttled \d\d.*OOMKilled",
 }
 
 

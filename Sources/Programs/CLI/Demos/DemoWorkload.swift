@@ -58,9 +58,9 @@ extension Stage {
     container["image"] = .string(image)
     container["imagePullPolicy"] = "Never"
     container["command"] = ["sh", "-c", .string(workload.script)]
-    container["resources"] = [
-      "requests": ["cpu": .string("\(workload.cpuMillicores)m"), "memory": "4Mi"]
-    ]
+    container.edit("resources") {
+      $0["requests"] = ["cpu": .string("\(workload.cpuMillicores)m"), "memory": "4Mi"]
+    }
     var spec = workload.spec
     spec["containers"] = [.object(container)]
     spec["restartPolicy"] = restartPolicy

@@ -8,7 +8,7 @@ public struct Demonstration: Sendable {
 
   public static let all: [Demonstration] = [
     .binPacking, .selfHealing, .scaling, .discovery, .rollouts, .configuration, .storage, .batch,
-    .undo,
+    .undo, .limits,
   ]
 
   /// Throws where the cluster does not do what is told, and when the task is cancelled. Close the
