@@ -382,7 +382,7 @@ again. Two causes of this failure are common:
   12380 for its peers and 12381 for connections from nodes. API servers use ports from 6443 upward. If a port is in use
   during the first `keelson up`, a free port is chosen instead. Ports 32379 and 32381 are in the NodePort range, so the
   third member uses them only on 127.0.0.1. On the bridge `keelson0`, that member uses 29379 and 29381.
-- `--merge-kubeconfig` always writes the context `keelson`, so a second cluster replaces the first one's context.
+- `--merge-kubeconfig` writes the context `keelson`, or `keelson2` and so on for clusters at other addresses.
   `keelson down` does not remove the context.
 - The Service range cannot be changed.
 - After `nft flush ruleset`, Keelson restores its nftables tables within 10 seconds. If the Linux bridge `keelson0` is
@@ -427,6 +427,7 @@ with code 1.
 | `storage` | A file on a persistent volume remains after its pod is deleted. Requires containers. |
 | `batch` | An Indexed Job divides a calculation among four pods. |
 | `undo` | A deleted namespace is restored, with the file on its volume. Requires containers. |
+| `limits` | A pod is throttled at its CPU limit, and killed at its memory limit. Requires containers. |
 
 To see a failover, run `keelson up --demo`, which kills the active scheduler and the store's leader.
 
@@ -532,7 +533,7 @@ the request or returns a warning that names the field.
 | CoreDNS, configured with a Corefile | A built-in DNS server on each node, without stub domains or rewrites | `dns` |
 | metrics-server provides `kubectl top` | Resource metrics are built in | `top` |
 | k3s includes Traefik | A built-in ingress controller uses haproxy; enable it with `--ingress` | `ingress` |
-| k3s includes ServiceLB | A `LoadBalancer` Service stays pending until you configure an address pool or a program that creates cloud load balancers | `load-balancers` |
+| k3s includes ServiceLB | A `LoadBalancer` Service stays pending until you set `--load-balancer-pool nodes`, or configure an address pool or a cloud provider | `load-balancers` |
 | A single-node cluster can be expanded | Other hosts can join a cluster created with `keelson init`, but not one created with `keelson up` | `hosts` |
 
 ## Workload behavior
@@ -2971,6 +2972,9 @@ A volume that is a plain directory has no size limit, and writes fail with `ENOS
 creates a plain directory, the PVC gets a warning event and the PersistentVolume gets the annotation
 `keelson.dev/size-not-enforced`.
 
+A new claim with the annotation `keelson.dev/unlimited-size: "true"` gets a plain directory without a size limit, as
+Compose volumes do. The annotation has no effect in a namespace with a ResourceQuota or LimitRange.
+
 ### Volume health checks
 
 The node agent runs `e2fsck -p` before each mount and checks each volume every 5 s. If a file system has failed, the PVC
@@ -3355,6 +3359,12 @@ keeps the container from starting, and the error names the field.
 
 For a plugin that needs its own OCI runtime, such as `nvidia-container-runtime`, see `keelson help runtimes`.
 
+## Host devices without a plugin
+
+A container can open the devices of a `hostPath` volume below `/dev` if the volume's name starts with `keelson-device-`
+and the permissions, as in `keelson-device-rw-gpu`. `keelson compose` uses this for `devices`. Allow such host paths only
+for users whom you trust with those devices. The `baseline` Pod Security Standard forbids them.
+
 ## Huge pages
 
 Reserve pages on the host, for example with `sysctl vm.nr_hugepages=512`. Within a minute, the node reports them as a
@@ -3726,7 +3736,8 @@ kubectl get pod cache -o wide
 ## Filters and scores
 
 The scheduler processes pods in order of priority, and then oldest first. Filters remove the nodes that cannot run the
-pod. The remaining node with the highest score is chosen, and ties are broken randomly.
+pod. The remaining node with the highest score is chosen, and ties are broken randomly. To make that choice
+repeatable, run `keelson scheduler --seed N`.
 
 | Filter | The node must |
 |---|---|
@@ -4175,6 +4186,9 @@ host routes, they see it only if their IPs are in `--non-masquerade-cidr`, which
 | `proxy` | The IPVS and nftables proxy modes, and load balancing algorithms |
 | `dns` | DNS records for Services and pods, and upstream DNS servers |
 | `ingress` | Routing external HTTP and HTTPS requests by host name and path |
+| `ingress-annotations` | Authentication, allow lists, rewrites and other ingress-nginx annotations |
+| `gateway-api` | Gateway, HTTPRoute and GRPCRoute |
+| `acme` | Automatic TLS certificates from Let's Encrypt |
 | `load-balancers` | LoadBalancer Services on bare metal or in a cloud |
 | `bgp` | Advertising pod and LoadBalancer routes to routers |
 | `wireguard` | Encrypting pod traffic between nodes |
@@ -4620,7 +4634,7 @@ To test name resolution from inside a pod, run `keelson net check POD NAME`.
 # Ingress
 
 Create an Ingress to route HTTP and HTTPS requests to Services by host name and path. The built-in ingress controller is
-disabled by default. It requires haproxy 2.6 or later.
+disabled by default. It requires haproxy 2.6 or later with Lua support, as in Debian's package.
 
 ```sh
 apt-get install -y haproxy       # on each node that serves Ingresses; its systemd service is not used
@@ -4645,7 +4659,7 @@ kubectl create ingress web-tls --rule 'secure.example/*=web:80,tls=web'
 The server name that the client sends (SNI) selects the certificate. A `tls` entry without `hosts` applies to all hosts
 in the rules of its Ingress. If no certificate matches the server name, Keelson uses a `tls` entry without `hosts` from
 an Ingress that has a rule without a host, or no rules. If there is no such entry, Keelson uses an untrusted default
-certificate.
+certificate. For certificates from Let's Encrypt, see `keelson help acme`.
 
 ## Ingress classes and node selection
 
@@ -4662,21 +4676,22 @@ deletes the class.
 | `keelson.dev/node-selector: edge=true` | IngressClass | Only matching nodes serve the Ingresses and receive their private keys |
 | `keelson.dev/ingress-ports: 8080,8443` | Node | Sets the node's HTTP and HTTPS ports |
 | `keelson.dev/https-redirect: "true"` | Ingress | Redirects HTTP requests for this Ingress to HTTPS with status 308 |
+| `keelson.dev/access-log: "true"` | IngressClass | Writes one line per request to the log of the node's Service proxy |
+| `keelson.dev/proxy-protocol: 10.0.0.0/24` | IngressClass | Connections from these CIDRs must start with a PROXY protocol header (version 1 or 2), which provides the client's address |
 
-## Annotations of other ingress controllers
+For authentication, allow lists, rewrites, redirects, CORS and session affinity, see `keelson help ingress-annotations`.
 
-Keelson recognizes the annotations of ingress-nginx, F5 NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium,
-Higress, Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers, and handles them as follows:
+## Reserve host names for a namespace
 
-| Annotation | Effect |
-|---|---|
-| Access restrictions: authentication, client certificates, allow and deny lists, rate limits, firewalls, TLS options, snippets, middlewares, plugins | **The Ingress is not served.** The Ingress gets no address, and its paths return 503 |
-| `force-ssl-redirect`, `ssl-redirect` with `tls`, `allow-http: "false"`, and equivalents | HTTP is redirected to HTTPS |
-| Any other annotation | Ignored, and reported in an event |
+By default, an Ingress in any namespace can add paths to any host. To prevent that, reserve the host:
 
-Keelson does not serve an Ingress that has another controller's annotation for restricting access, because Keelson
-cannot enforce the restriction. The annotation is reported in a kubectl warning, in an event and by `keelson why`. If a
-backend Service has such an annotation, rules that use the Service return 503.
+```sh
+kubectl annotate namespace shop keelson.dev/hosts='shop.example,*.shop.example'
+```
+
+Other namespaces then receive no requests for these hosts, not even through a wildcard or a default backend, and cannot
+provide their certificates. To share a host, list it on several namespaces. The most specific entry applies, and `*`
+reserves all remaining hosts.
 
 ## Request routing
 
@@ -4694,7 +4709,7 @@ is selected, and `Exact` takes precedence over `Prefix`.
   Without a default backend, the response is 404.
 - If the backend has no endpoints, the response is 503.
 - Paths are matched and forwarded without URL decoding. A request with a `.` or `..` path segment is rejected with 400.
-- If Keelson does not support a rule (for example, its Ingress has an authentication annotation), requests for the
+- If Keelson does not support a rule (for example, its Ingress has a rate limit annotation), requests for the
   rule's path receive 503. So do requests for the same path with URL encoding or repeated slashes, such as `//%61dmin`
   for `/admin`.
 - Requests are distributed round-robin across the ready endpoints. If a connection fails, the next endpoint is tried.
@@ -4702,7 +4717,7 @@ is selected, and `Exact` takes precedence over `Prefix`.
   overwrites any values that the client sent.
 - Clients can use HTTP/2 and WebSocket. Requests are forwarded to endpoints over HTTP/1.1 by default. To forward them
   over HTTP/2, set the Service port's `appProtocol` to `kubernetes.io/h2c` or `grpc`.
-- Connections to endpoints never use TLS, because an Ingress specifies no CA for verifying endpoints.
+- Connections to endpoints use TLS only with the annotation `backend-protocol`.
 
 ## Ingress and network policies
 
@@ -4729,7 +4744,8 @@ is unavailable.
 | Event | Cause | Effect |
 |---|---|---|
 | `NotServed` | No class or node matches; haproxy is not installed; or a port is in use | The node's address is omitted from the Ingress status, and the node keeps retrying |
-| `NotServed` | An annotation restricts access | All rules of the Ingress return 503 |
+| `NotServed` | An access restriction is invalid or unsupported | All rules of the Ingress return 503 |
+| `HostReserved` | Another namespace has reserved the host | The rule is ignored |
 | `BadBackend` | The Service or port is missing, or the backend is unsupported (`ExternalName`, `resource` or `appProtocol: https`) | The rule returns 503 |
 | `BadCertificate` | The Secret is missing or invalid, or its key or signature is too weak | Keelson ignores the certificate of that `tls` entry |
 | `Conflict` | An older Ingress has the same host and path, or a certificate for the same host | The older Ingress takes precedence |
@@ -4742,13 +4758,181 @@ The haproxy configuration files and the admin socket, `admin.sock`, are in `/run
 
 ## Limits
 
-- URL rewrites, password authentication, session affinity, access logs and the PROXY protocol are not supported.
 - Keelson does not check the host names or expiration dates of certificates.
-- Any user who can create Ingresses in any namespace can add paths to any host.
 - If a pod's `hostPort` and haproxy use the same port on a node, traffic to that port goes to the pod, not to haproxy.
-- The idle timeout is 75 s between requests, 5 minutes during a request, and one hour for a WebSocket connection.
+- The default idle timeout is 75 s between requests, 5 minutes during a request, and one hour for a WebSocket connection.
 - If more than 64 old haproxy processes still have open connections after reloads, the oldest is killed.
 - Before you downgrade to a release without Ingress support, run `keelson up --ingress off`.
+
+"""#),
+  ManualPage(topic: "ingress-annotations", aliases: [], chapter: "Networking", title: "Ingress annotations", text: #"""
+# Ingress annotations
+
+Keelson implements the common annotations of ingress-nginx. All names on this page have the prefix
+`nginx.ingress.kubernetes.io/`. This example protects the Ingress `web` with a password:
+
+```sh
+htpasswd -c auth ada
+kubectl create secret generic users --from-file auth
+kubectl annotate ingress web nginx.ingress.kubernetes.io/auth-type=basic nginx.ingress.kubernetes.io/auth-secret=users
+```
+
+## Restrict access
+
+If one of these annotations is invalid, or its Secret is missing, the Ingress returns 503 and gets a `NotServed` event.
+A Secret must be in the namespace of the Ingress.
+
+| Annotation | Effect |
+|---|---|
+| `auth-type: basic`, `auth-secret`, `auth-realm` | Requires a password from the htpasswd file in the Secret's key `auth`. With `auth-secret-type: auth-map`, each key is a user. |
+| `auth-url`, `auth-method` | Sends the request's headers to this URL first. 2xx allows the request, and 401 or 403 denies it. Any other result returns 500. |
+| `auth-signin`, `auth-signin-redirect-param` | Redirects to this URL instead of returning 401 |
+| `auth-response-headers` | Copies these headers from the authentication response to the request, and removes the client's own values |
+| `allowlist-source-range`, `whitelist-source-range`, `denylist-source-range` | Allows or denies clients by CIDR; a denied client gets 403 |
+| `backend-protocol` | `HTTP`, `HTTPS`, `GRPC` or `GRPCS` |
+| `proxy-ssl-verify`, `proxy-ssl-secret`, `proxy-ssl-name` | Verifies the backend's certificate with the Secret's `ca.crt`. As in ingress-nginx, it is not verified by default. |
+
+`auth-url` can name a Service, as in `http://auth.shop.svc.cluster.local/check`, or an external IPv4 host. The
+certificate of an external host is verified. Loopback and link-local addresses are refused.
+
+## Change requests and responses
+
+An invalid value of these annotations is ignored, and reported in an event.
+
+| Annotation | Effect |
+|---|---|
+| `use-regex` | Paths are case-insensitive regular expressions in RE2 syntax |
+| `rewrite-target` | Replaces the path. With the path `/api/(.*)`, the target `/$1` forwards `/api/a` as `/a`. |
+| `upstream-vhost`, `x-forwarded-prefix` | Sets the `Host` or `X-Forwarded-Prefix` header |
+| `force-ssl-redirect`, or `ssl-redirect` with `tls` | Redirects HTTP to HTTPS |
+| `permanent-redirect`, `temporal-redirect`, each with `-code` | Redirects to a URL |
+| `app-root`, `from-to-www-redirect` | Redirects `/` to a path, or between a host and its `www.` name |
+| `proxy-body-size` | Rejects a larger body with 413, or with 400 if the body has no `Content-Length` |
+| `proxy-connect-timeout`, `proxy-read-timeout`, `proxy-send-timeout` | Timeouts in seconds. The longer of the last two applies in both directions. |
+| `enable-cors` | Handles CORS, with `cors-allow-origin`, `-methods`, `-headers`, `-credentials`, `cors-expose-headers` and `cors-max-age` |
+| `affinity: cookie` | Keeps a client on one endpoint, with `session-cookie-name`, `-path`, `-domain`, `-max-age`, `-expires`, `-samesite` and `-secure` |
+| `enable-access-log` | Turns the access log on or off for this Ingress |
+
+URLs can contain `$scheme`, `$host`, `$http_host`, `$uri`, `$is_args`, `$args`, `$request_uri`, `$escaped_request_uri`
+and `$request_method`.
+
+Unlike ingress-nginx, Keelson has no default body size limit, and redirects to HTTPS only if an annotation requests it.
+
+## Other annotations
+
+Keelson also recognizes the annotations of F5 NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress,
+Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers.
+
+| Annotation that is not listed above | Effect |
+|---|---|
+| Access restrictions: authentication, client certificates, allow and deny lists, rate limits, firewalls, TLS options, snippets, middlewares, plugins | **The Ingress is not served.** It gets no address, and its paths return 503 |
+| `allow-http: "false"`, and equivalents of `ssl-redirect` | HTTP is redirected to HTTPS |
+| Any other annotation | Ignored, and reported in an event |
+
+A restriction that Keelson cannot enforce is reported in a kubectl warning, in an event and by `keelson why`. If a
+backend Service has such an annotation, rules that use the Service return 503.
+
+Annotation values are data for a fixed routing script. They never become haproxy directives, so snippets are not
+supported.
+
+"""#),
+  ManualPage(topic: "gateway-api", aliases: [], chapter: "Networking", title: "Gateway API", text: #"""
+# Gateway API
+
+The `gateway` add-on installs the Gateway API resources and the GatewayClass `keelson`. Gateways are served by the same
+haproxy as Ingresses (`keelson help ingress`), on the nodes' own addresses.
+
+```yaml
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: public}
+spec:
+  gatewayClassName: keelson
+  listeners: [{name: http, port: 80, protocol: HTTP}]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: web}
+spec:
+  parentRefs: [{name: public}]
+  hostnames: [web.example]
+  rules:
+  - backendRefs: [{name: web, port: 80}]
+```
+
+Save this as `gateway.yaml`, and run:
+
+```sh
+apt-get install -y haproxy       # on each node
+keelson addon enable gateway
+kubectl apply -f gateway.yaml
+kubectl get gateway public       # show an address
+curl -H 'Host: web.example' http://10.243.0.1
+kubectl describe httproute web   # the conditions explain a route that is not served
+```
+
+## Supported features
+
+| Resource | Features |
+|---|---|
+| Gateway | `HTTP` and `HTTPS` listeners with `hostname`, one certificate each, and `allowedRoutes` |
+| HTTPRoute matches | Path, headers, query parameters and method |
+| HTTPRoute filters | `RequestHeaderModifier`, `ResponseHeaderModifier`, `RequestRedirect` and `URLRewrite` |
+| GRPCRoute | Service, method and header matches; header modifiers |
+| Backends | Services, with weights. The share of an invalid backend gets 500. |
+| ReferenceGrant | Services and certificates in other namespaces |
+
+The listener ports 80 and 443 stand for the node's Ingress ports, which `keelson.dev/ingress-ports` can change. A
+GatewayClass accepts the same `keelson.dev/` annotations as an IngressClass, and reserved host names apply to routes too.
+For automatic certificates, see `keelson help acme`.
+
+A Gateway opens ports on the nodes, so the `edit` role can change routes but not Gateways.
+
+## Limits
+
+- TCPRoute, TLSRoute, UDPRoute and BackendTLSPolicy are not installed.
+- A Gateway with `spec.addresses` or `spec.tls` is not accepted.
+- The filters `RequestMirror`, `CORS` and `ExtensionRef`, and filters on a single backend, are not supported. The route's
+  conditions report them, and the rule forwards no requests.
+- All Gateways share the nodes' addresses, so Gateways on the same port need different host names.
+
+"""#),
+  ManualPage(topic: "acme", aliases: [], chapter: "Networking", title: "Automatic certificates with ACME", text: #"""
+# Automatic certificates with ACME
+
+The `acme` add-on gets TLS certificates for Ingresses and Gateways from Let's Encrypt or another ACME server, and renews
+them. Enabling it accepts that server's terms of service.
+
+```sh
+keelson addon enable acme --set email=ops@example.com
+kubectl create ingress shop --rule 'shop.example.com/*=web:80,tls=shop' --annotation kubernetes.io/tls-acme=true
+kubectl describe ingress shop    # the events show the result
+```
+
+Each host name must resolve to nodes that serve the Ingress, and the ACME server must be able to reach their port 80.
+The nodes answer its HTTP-01 challenge even if the Ingress requires a password or redirects to HTTPS.
+
+On a Gateway, the same annotation fills the Secret of each `HTTPS` listener that has a `hostname`. The Gateway also needs
+an `HTTP` listener on port 80.
+
+| Setting | Description | Default |
+|---|---|---|
+| `server` | URL of the ACME directory | Let's Encrypt |
+| `email` | Contact address of the account | `none` |
+| `ca-file` | Absolute path of the CA certificates that verify a private ACME server | `none` |
+
+## Renewal
+
+A certificate is renewed after two thirds of its lifetime, or when you add a host. The nodes load it without closing
+connections. After a failure, the old certificate stays in use, and the add-on retries after 15 seconds. The delay grows
+to one hour.
+
+The add-on marks its Secrets with the annotation `keelson.dev/acme-server`, and never overwrites any other Secret.
+
+## Limits
+
+- Wildcard certificates, the DNS-01 challenge and external account binding are not supported.
+- The add-on can read and write the Secrets of all namespaces.
 
 """#),
   ManualPage(topic: "load-balancers", aliases: ["cloud-balancers"], chapter: "Networking", title: "Load balancers", text: #"""
@@ -4769,6 +4953,15 @@ keelson why service/web          # troubleshoot an IP that stays <pending>
 
 Each IP from the address pool is announced by one node at a time, using ARP or IPv6 neighbor discovery. Most cloud
 networks ignore these announcements. For cloud nodes, see "Cloud load balancers".
+
+## Use the nodes' own addresses
+
+If you have no spare addresses, run `keelson up --load-balancer-pool nodes`. Like ServiceLB in k3s, this serves each
+LoadBalancer Service on the addresses of all ready nodes.
+
+Each port can belong to only one Service. A Service stays pending with the reason `PortInUse` if an older Service, SSH,
+the ingress controller or another Keelson component uses one of its ports. The Service takes over the port of any other
+program on the nodes.
 
 ## Configure the address pool
 
@@ -5536,7 +5729,7 @@ cluster created with `keelson init` listens on each host's address, on these por
 
 In every cluster, the controller manager and the scheduler serve metrics on 127.0.0.1 without authentication. NodePort
 Services, Ingresses and add-ons open additional ports. With the `monitoring` add-on, every pod, and anyone logged in to
-a cluster host, can read all metrics without credentials.
+a cluster host, can read all metrics, unless you set `authentication=token`.
 
 On a host with iptables, ufw or firewalld, Keelson adds rules for the cluster's own traffic (`keelson help firewalls`).
 
@@ -5786,7 +5979,7 @@ objects, run `kubectl delete namespace shop`.
 
 - The roles `edit` and `admin` can change or delete the NetworkPolicies. To prevent that, bind a custom Role without
   `networkpolicies` instead.
-- Some permissions in one namespace affect other namespaces. An Ingress can add paths to a host name that another team
+- Some permissions in one namespace affect other namespaces. An Ingress can add paths to an unreserved host name that another team
   uses, and a Service can intercept traffic to any address that it lists in `externalIPs`. Restrict both with an
   admission policy (`keelson help admission`).
 - Team members can use kubectl, `keelson logs` and `keelson exec`, with `KUBECONFIG` set to their kubeconfig.
@@ -6987,8 +7180,8 @@ kubectl get nodes
 
 - Metrics are collected, either with `keelson addon enable monitoring` or by your own Prometheus
   (`keelson help monitoring`). With the add-on, all pods and all users on the cluster's hosts can read the metrics
-  without authentication.
-- Alerts are sent to a webhook (`keelson help alerts`).
+  unless you set `authentication=token`.
+- Alerts are sent to Slack, email or a webhook (`keelson help alerts`).
 - An external check runs `keelson status` on two or more hosts. The monitoring add-on runs on one host and does not fail over.
 - Disk usage of the cluster directory and of `/var/log` is monitored.
 
@@ -7885,6 +8078,15 @@ plane host, `apply` stops.
 
 Run `keelson fleet apply hosts.yaml` with the new `keelson` binary. Read `keelson help upgrades` first.
 
+## Add one host without an inventory file
+
+Run this command on a control plane host. It installs Keelson on an existing host over SSH, and joins that host to the
+cluster. With `--no-join`, it only installs Keelson, and needs no cluster.
+
+```sh
+keelson machine create n4 --generic-ip-address 10.0.0.14 --generic-ssh-user admin
+```
+
 ## Limits
 
 - `keelson fleet apply` copies the same binary to every host, so that binary must be able to run on all of them. The
@@ -7947,7 +8149,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.11`.
+node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.12`.
 
 ## Version skew policy
 
@@ -7977,6 +8179,13 @@ back the members too, restore a backup from before the upgrade (`keelson help ba
 The store keeps version 3 of its data format until you add a user or role through the etcd authentication API
 (`keelson help users`). The store then switches to format 4, and you can no longer roll back its members to a binary
 that supports only format 3.
+
+## Upgrade from 0.1.11 or earlier
+
+- Keelson now applies the ingress-nginx annotations that it used to ignore, such as `rewrite-target`
+  (`keelson help ingress-annotations`). Upgrade all nodes before you rely on them, or on reserved host names.
+- If the `pipelines` add-on is enabled, run `keelson addon enable pipelines` again. Builds fail until then.
+- A Compose service restarts only if it has a restart policy (`keelson help compose`).
 
 ## Upgrade from 0.1.0
 
@@ -9152,15 +9361,18 @@ keelson dashboard --kubeconfig ada.yaml    # sign in as another user
 |---|---|---|
 | `1` | Topology | Connections between Ingresses, Services and workloads, and the objects that each workload owns |
 | `2` | Pods | The pods on each node, colored by status, CPU usage or memory usage |
-| `3` | Rollouts | A timeline of the pods in the latest rollout, the changes in each revision, and events |
+| `3` | Rollouts | A timeline of the pods in the latest rollout, the changes in each revision, and events; buttons to promote, abort or retry a canary |
 | `4` | Logs | Live container logs; for deleted pods, the last log lines, exit codes and peak resource usage |
 | `5` | Why | All objects that are stuck, with the diagnosis from `keelson why` |
-| `6` | Metrics | Alerts and four charts; requires the `monitoring` add-on |
+| `6` | Metrics | A PromQL query field, alerts and four charts; requires the `monitoring` add-on |
 | `7` | Store | The role, Raft term and lag of each store member |
 | `8` | Certificates | The certificates and CAs on the API server's host, and the days until they expire |
 | `9` | Pipelines | The latest release of each pipeline: its commit, its stage durations, and the log lines of a failure |
 | `0` | Status | The findings of `keelson status` with their fixes, and the state of each host |
 | `t` | History | A timeline of changes with their users and diffs, together with events |
+| `r` | Resources | The objects of any kind, including custom resources, and their YAML |
+| `s` | Shell | A terminal in a running container that has `sh` |
+| `b` | Keys | The store's keys, with desired state next to actual state. The values of Secrets and of the nodes' Ingress records are hidden. |
 
 Use the arrow keys to move between items, and Enter to open the details of an object. Press `/` to filter, `n` to select a
 namespace, and `?` to list all shortcuts. In the details panel, you can scale or restart a workload, or delete a pod.
@@ -9206,6 +9418,8 @@ connection has no arrow if the Service name appears only in a ConfigMap, Secret 
 | Dashed | The workload's `env`, `command` or `args` contains the Service name, such as `http://api`, `db:5432`, `db.shop.svc` or `DB_HOST=db` |
 | Dotted | A NetworkPolicy with a `podSelector` allows one workload to connect to the other |
 
+A Compose project shows only its services. A dashed arrow there can also stand for `depends_on`.
+
 ## RBAC permissions
 
 A dashboard session uses the credentials of the user who created the sign-in link. Its requests are authorized by RBAC and
@@ -9214,6 +9428,8 @@ Scale, Restart or Delete buttons.
 
 The Why view, which diagnoses stuck objects, reads only objects that the user can list. Without cluster-wide access, the
 user sees the scheduler's message for an unschedulable pod instead of the reason why each node cannot run the pod.
+
+The Shell view requires `create` permission on `pods/exec`. The Keys view requires `list` permission on all resources.
 
 The Metrics view requires `get` permission on `services/proxy` in the `keelson-monitoring` namespace. The Store,
 Certificates and Status views require this role:
@@ -9259,6 +9475,7 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 - The Logs view initially loads 500 lines and keeps at most 2,000. Lines are truncated to 4,000 characters.
 - The rollout timeline omits pods that were deleted while the dashboard was closed. The timeline shows only the latest
   readiness change of each pod.
+- The terminal is a VT100 without colors, and keeps its initial size. The shell ends when you leave the view.
 - The ages of objects are calculated with the browser's clock.
 - If a connection is dropped without being closed, the dashboard detects the failure after 35 seconds.
 - A cluster can have at most 4,096 dashboard sessions and 4,096 unused sign-in links. Signing in requires the store to
@@ -9974,6 +10191,8 @@ keelson addon disable monitoring --purge               # remove it and delete it
 | `registry` | An image registry inside the cluster | `registry` |
 | `pipelines` | Image builds and CI/CD pipelines | `builds`, `pipelines` |
 | `rollouts` | Canary and blue-green rollouts | `canaries` |
+| `gateway` | Gateway API | `gateway-api` |
+| `acme` | TLS certificates from Let's Encrypt | `acme` |
 | `marathon` | A Marathon-compatible API | `marathon` |
 | `offers` | A Mesos-compatible scheduler API | `offers` |
 
@@ -10045,7 +10264,7 @@ control plane host, run `keelson addon disable NAME --purge` and enable the add-
 | Page | Covers |
 |---|---|
 | `monitoring` | Collect metrics, and query them with PromQL or Grafana |
-| `alerts` | Define alerting and recording rules, and send alerts to webhooks |
+| `alerts` | Define alerting and recording rules, and send alerts to Slack, email or webhooks |
 | `registry` | Run an image registry inside the cluster |
 | `builds` | Build and deploy an application from a Dockerfile |
 | `pipelines` | Build, test and deploy every Git commit (CI/CD) |
@@ -10088,6 +10307,7 @@ Change a setting with `keelson addon enable monitoring --set KEY=VALUE`.
 | `max-size` | Disk space limit; the oldest samples are deleted when it is exceeded | 16Gi |
 | `max-series` | Maximum number of time series in memory | 500000 |
 | `external-url` | Base URL for the links in alerts; set it if you expose the API | `auto` (the host's own URL) |
+| `authentication` | `token` requires credentials on the monitor's port | `none` |
 
 `max-series` also limits the total size of the labels in memory: the default of 500,000 series allows 500,000 KiB. If a
 target's new series would exceed this size or the maximum number of series, the target is reported as down.
@@ -10100,13 +10320,23 @@ target's new series would exceed this size or the maximum number of series, the 
 | A pod, such as Grafana | `http://prometheus.keelson-monitoring:9090` |
 | Anywhere, through the API server with RBAC | `/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/` |
 
-The monitor's port does not require authentication: every pod, and every user on the cluster's hosts, can read all
+By default, the monitor's port needs no credentials: every pod, and every user on the cluster's hosts, can read all
 metrics. Requests from outside the cluster receive status 403, unless you expose the `prometheus` Service.
 
 To let a user query metrics through the API server, bind the `metrics-reader` role:
 
 ```sh
 kubectl -n keelson-monitoring create rolebinding ann --role metrics-reader --user ann
+```
+
+To require the same role on the monitor's port, enable authentication. Clients such as Grafana then send a Kubernetes
+token, either as a bearer token or as the password. The monitor verifies tokens with the API server, so queries fail
+while that is unavailable.
+
+```sh
+keelson addon enable monitoring --set authentication=token
+kubectl -n keelson-monitoring create rolebinding grafana --role metrics-reader --serviceaccount default:default
+curl -u ":$(kubectl create token default)" '127.0.0.1:9090/api/v1/query?query=up'
 ```
 
 ## Default scrape targets
@@ -10294,8 +10524,8 @@ recording rules. Dashboard panels that use the following metrics show no data:
   ManualPage(topic: "alerts", aliases: [], chapter: "Add-ons", title: "Alerts", text: #"""
 # Alerts
 
-With the `monitoring` add-on, you can define Prometheus alerting and recording rules, and send alerts to webhooks. You
-do not need a separate Alertmanager.
+With the `monitoring` add-on, you can define Prometheus alerting and recording rules, and send alerts to Slack, email or
+webhooks. You do not need a separate Alertmanager.
 
 This example calls a webhook when a queue has had more than 100 items for five minutes, and again when the alert is
 resolved. Save it as `alerts.yaml`:
@@ -10386,6 +10616,39 @@ link-local or cloud metadata address. In other namespaces, such a webhook is not
 reason. This restriction also covers webhooks served by pods that run as host processes (on nodes started with
 `--runtime process`), because those pods have loopback addresses.
 
+## Send alerts to Slack or by email
+
+Put the URL of a Slack incoming webhook and the SMTP password in a Secret, here `logins`, and add them to a receiver:
+
+```yaml
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: AlertmanagerConfig
+metadata: {name: team}
+spec:
+  route: {receiver: team}
+  receivers:
+  - name: team
+    slackConfigs: [{apiURL: {name: logins, key: slack}, sendResolved: true}]
+    emailConfigs:
+    - to: ops@example.com
+      from: monitor@example.com
+      smarthost: smtp.example.com:587
+      authUsername: monitor
+      authPassword: {name: logins, key: smtp}
+```
+
+| Section | Templates | Other fields |
+|---|---|---|
+| `slackConfigs` | `channel`, `username`, `iconEmoji`, `iconURL`, `title`, `titleLink`, `pretext`, `text`, `fallback`, `footer`, `color`, `imageURL`, `thumbURL`, `fields` | `shortFields`, `linkNames`, `httpConfig` |
+| `emailConfigs` | `text`, `html`, `headers` (such as `Subject`) | `hello`, `authIdentity`, `requireTLS`, `tlsConfig` |
+
+As in Alertmanager, `sendResolved` defaults to `false`, and templates can use `.Status`, `.Alerts`, `.Alerts.Firing`,
+`.GroupLabels`, `.CommonLabels` and `.CommonAnnotations`. Labels and annotations are escaped in Slack text and in HTML.
+If a template fails, the default text is sent.
+
+Email uses TLS on port 465, and otherwise STARTTLS unless you set `requireTLS: false`. A password is never sent without
+TLS. The rules for webhook addresses and retries also apply to these receivers.
+
 ## Troubleshoot configuration errors
 
 Each of these errors produces an Event on the AlertmanagerConfig:
@@ -10413,13 +10676,13 @@ it records the delivery. The process can also be killed after it sends a new ale
 
 ## Limits
 
-- Silences, inhibition rules, time intervals, and receivers other than webhooks are not supported. `groupWait` and
+- Silences, inhibition rules, time intervals, and other kinds of receivers are not supported. `groupWait` and
   `groupInterval` are ignored. To use these features, run your own Alertmanager, and add its `/api/v2/alerts` URL as a
   webhook in an AlertmanagerConfig. Keelson then sends the alerts to that URL every minute, in the Alertmanager API
   format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
   can send webhook requests from the add-on's host to any address on the local network or the internet.
-- Label and annotation templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The
+- Templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The
   output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
   total at most 64 MiB. The `monitoring` add-on stores no new series once the number of series in memory reaches its
@@ -10580,10 +10843,25 @@ To build every Git commit automatically, see `keelson help pipelines`.
 | `--file` | Path of the Dockerfile, relative to the directory | `Dockerfile`, then `Containerfile` |
 | `--target` | Dockerfile stage to build | The last stage |
 | `--build-arg NAME=VALUE` | Value of a Dockerfile `ARG` | |
-| `--port` | Port that the application listens on; without a port, no Service is created | The first `EXPOSE` in the Dockerfile (not the base image) |
+| `--secret id=NAME,src=FILE` | Secret for `RUN --mount=type=secret,id=NAME`; it is stored in no layer | |
+| `--no-cache` | Run every step again | |
+| `--port` | Port that the application listens on; without a port, no Service is created | The first `EXPOSE` in the Dockerfile, or else in the base image |
 | `--host` | Host name for an Ingress | |
 | `--env NAME=VALUE` | Environment variable for the container | |
 | `--timeout` | Maximum time to wait for the rollout after the build | 2m |
+
+## Dockerfile syntax
+
+Keelson reads the Dockerfile itself, and runs each step with buildah. It supports multi-stage builds, here-documents,
+`RUN --mount` (`bind`, `cache`, `secret` and `tmpfs`), `RUN --network=none`, `ADD --checksum`, and `COPY` with `--from`,
+`--chown`, `--chmod`, `--exclude` and `--parents`. `COPY --link` is treated as a plain `COPY`. An unsupported instruction
+or flag fails the build with its line number.
+
+## Build cache
+
+A step runs again only if its instruction, its arguments, the files that it reads, or an earlier step have changed. Each
+namespace has its own cache, in a PersistentVolumeClaim named `build-cache-*`, which you can delete between builds.
+Volume backups include it. An image's cache is emptied after an interrupted build, and soon after it exceeds 10 GiB.
 
 ## Base images and Docker Hub mirrors
 
@@ -10595,10 +10873,18 @@ that pods can reach:
 keelson addon enable pipelines --set mirror=https://mirror.example:5000
 ```
 
+For a private registry, add a pull secret to the namespace's `default` ServiceAccount. If the registry has its own CA,
+add the key `ca.crt` to that Secret.
+
+```sh
+kubectl create secret docker-registry login --docker-server=registry.example --docker-username=ada --docker-password=sesame
+kubectl patch serviceaccount default -p '{"imagePullSecrets": [{"name": "login"}]}'
+```
+
 ## Build security
 
-Each build runs as a Job in your namespace. The Job runs a copy of the host's `buildah`, with `--isolation chroot` and the
-`vfs` storage driver. The build pod meets the `baseline` Pod Security Standard:
+Each build runs as a Job in your namespace. The Job runs a copy of the host's `buildah`, with `--isolation chroot`.
+The build pod meets the `baseline` Pod Security Standard:
 
 - The build pod is not privileged. It has no host devices, no host directories and no token for the Kubernetes API.
 - The build pod sets `hostUsers: false`, so root in the pod does not map to any user account on the host.
@@ -10626,14 +10912,9 @@ namespace's image tags. For this reason, Keelson deploys built images by digest.
 - Build pods are rejected in namespaces that enforce the `restricted` Pod Security Standard. If a namespace has a CPU or
   memory quota, add a LimitRange that gives build pods default requests and limits.
 - Built images have no layer history for `docker history`.
-- There is no build cache. Builds use buildah's `vfs` storage driver, which needs disk space for one full copy of the
-  base image per layer.
-- buildah 1.28 in Debian 12 does not support here-documents, and `COPY --link` is treated as a plain `COPY`.
-- buildah 1.28 discards files that a `RUN` instruction writes to a previously declared `VOLUME`, so put `VOLUME` last.
-- If `RUN --mount` has a relative `target`, the Dockerfile must contain a `WORKDIR` instruction, even if the base image
-  sets a working directory.
-- User IDs above 65535 are not supported, and neither are build secrets. You cannot give a build a password or CA
-  certificate for a registry outside the cluster.
+- `RUN --mount=type=ssh`, `RUN --security=insecure`, `ADD` from a Git repository, and user IDs above 65535 are not
+  supported.
+- If the node's file system does not support overlay mounts, each layer needs the disk space of a full image.
 - The source directory is limited to 500,000 files and 8 GiB. A build times out after one hour.
 - If you interrupt `keelson app new`, the build continues in the cluster, but the image is not deployed.
 
@@ -10716,6 +10997,9 @@ a failed request for about one minute, and then records a `WebhookFailed` Event.
 | `build.context` | Directory in the repository to build | `.` |
 | `build.dockerfile` | Path of the Dockerfile, relative to `build.context` | `Dockerfile` |
 | `build.target`, `.args`, `.resources` | Dockerfile stage, map of `ARG` values, and resources of the build container | |
+| `build.secretName` | Secret whose keys are available to `RUN --mount=type=secret,id=KEY` | |
+| `build.noCache` | Run every build step again | `false` |
+| `testNamespace` | Namespace for the tests. It must have the annotation `keelson.dev/tests-of` with the Pipeline's namespace | The Pipeline's namespace |
 | `tests[].name`, `.command`, `.env`, `.resources` | Same as the container fields with these names | |
 | `tests[].image` | Image for the test; if set, the test runs in `/work/source` | The built image |
 | `tests[].servePort` | If set, the built image runs as a sidecar container. The test starts when the sidecar listens on this port at 127.0.0.1 | |
@@ -10753,7 +11037,8 @@ kubectl create ingress web-hook --rule 'ci.example/cgi-bin/push=web-hook:8080'
 
 ## RBAC and security
 
-Git commands, builds, tests and webhook requests run in pods in the Pipeline's namespace. These pods are subject to the
+By default, Git commands, builds, tests and webhook requests run in pods in the Pipeline's namespace.
+These pods are subject to the
 namespace's quotas and policies, and have no token for the Kubernetes API. Only the containers that run Git can read the
 repository's Secret.
 
@@ -10768,7 +11053,7 @@ write access to a Release can approve it.
   released.
 - Submodules and Git LFS files are not fetched. The checkout is a shallow clone without history. The history is fetched
   only if you specify an abbreviated commit hash, or if the Git server does not support shallow clones.
-- Tests run sequentially in the Pipeline's namespace. A Pipeline can have at most 32 tests.
+- Tests run sequentially. A Pipeline can have at most 32 tests.
 - Pipeline names are limited to 30 characters, and test names to 15.
 - To roll back failed rollouts automatically, annotate the Deployment with `keelson.dev/revert-on-failure: "true"`
   (`keelson help rollouts`). To roll back manually, rebuild the older commit with
@@ -10887,7 +11172,7 @@ reverted to the stable version.
 
 After a rollback, `kubectl get rollouts` shows `Degraded` until you deploy another version or run
 `keelson rollout promote`. In this state, `promote` only clears the `Degraded` status. To retry the failed version,
-apply its manifest again.
+run `keelson rollout retry deployment/NAME`, which starts from the first step.
 
 ## Use a Rollout object
 
@@ -11037,7 +11322,7 @@ unsupported.
 | Tool | Features that Keelson does not support |
 |---|---|
 | Docker | Docker Engine and its socket; volume, network and logging plugins; an image's `HEALTHCHECK` |
-| Compose | `exec` and `run` (use kubectl), static IP addresses, and startup order after a reboot |
+| Compose | Shared network namespaces, static IP addresses, and startup order after a reboot |
 | Swarm | Job modes, task slots, task history, a separate named volume on each node, and node promotion |
 | Machine | Drivers that create virtual machines. Each host must already exist and have SSH, runc and nftables. |
 | Mesos | Custom executors, offers of ports and GPUs, weighted roles, the operator API and ZooKeeper |
@@ -11057,11 +11342,13 @@ add-on.
 services:
   web:
     image: nginx
+    restart: unless-stopped
     ports: ["8080:80"]
     volumes: ["./site:/usr/share/nginx/html:ro"]
     depends_on: {cache: {condition: service_healthy}}
   cache:
     image: redis
+    restart: unless-stopped
     volumes: ["data:/data"]
     healthcheck: {test: redis-cli ping}
 volumes:
@@ -11075,7 +11362,7 @@ keelson compose up -d                       # create or update the services; --w
 curl localhost:8080
 keelson compose ps
 keelson compose logs -f web
-kubectl exec -n shop deploy/cache -- redis-cli ping
+keelson compose exec cache redis-cli ping
 keelson compose down                        # remove the services and anonymous volumes; -v also deletes named volumes
 keelson compose config                      # validate and print the merged Compose files
 keelson compose up --dry-run > shop.yaml    # convert to manifests, including secrets; does not need a cluster
@@ -11085,7 +11372,8 @@ keelson compose up --dry-run > shop.yaml    # convert to manifests, including se
 
 Without `-d`, `keelson compose up` streams the logs after all services have started, and Ctrl-C removes the services. If
 `up` fails, services that have already started keep running. Inspect them with `keelson compose logs` and `keelson why`.
-You can safely run `up` again at any time.
+You can safely run `up` again at any time. `up --wait` fails as soon as a container fails, becomes unhealthy or cannot
+pull its image.
 
 To run tests in CI, use `keelson compose up --exit-code-from SERVICE`. When that service exits, the command removes all
 services and returns the service's exit code.
@@ -11097,6 +11385,20 @@ If the directory DIR contains a Compose file, `keelson app new DIR` is equivalen
 project's other services too, add `--remove-orphans`. `down -v` deletes a named volume only if the Compose files declare
 it and it is no longer in use. As in Docker, `keelson compose -p NAME down` without `-f` reads no Compose file and
 removes the entire project.
+
+## Work with containers
+
+| Command | Effect |
+|---|---|
+| `exec`, `run` | Runs a command in a running or a new container, and returns its exit code. Both accept `-e`, `-u`, `-w`, `-d` and `-T`. |
+| `stop`, `kill`, `start`, `restart` | Stops and starts services in dependency order. `kill -s` sends another signal. |
+| `rm` | Removes stopped services |
+| `pull` | Pulls the images. The next `up` replaces the containers whose image has changed. |
+| `cp` | Copies files to or from a running container, which needs `sh` and `tar` |
+| `ps`, `ls`, `top`, `port`, `images`, `logs` | Shows containers, projects, processes, published ports, images or logs |
+
+**Unlike in Docker, a container that starts again gets a new file system.** Only volumes, including the image's `VOLUME`
+paths, keep their files.
 
 ## Supported file formats
 
@@ -11113,21 +11415,25 @@ warning: compose.yaml:7: ulimits: has no effect: containers inherit the node's l
 Error: compose.yaml:12: ipv4_address: not supported: use the service name instead of a static IP address
 ```
 
+There is no Docker socket. To start a service without its mount of `docker.sock`, add `--skip-docker-socket`.
+
 ## How Compose maps to Kubernetes objects
 
 | In the Compose file | In the cluster |
 |---|---|
 | Project | A namespace. A project cannot share its namespace with a Docker Swarm stack. |
 | Docker host | The node set with `--node`, by default the node on your current host. If there is no such node, pods run on any node and cannot use bind mounts. |
-| Service | A Deployment, StatefulSet or Job; see "Workload kinds" below. |
-| Service name, `aliases`, `links`, `container_name`, `hostname` | Headless Services. Every container port is reachable through these names. |
+| Service | A Deployment, StatefulSet or Job; see "Restart policies" below. |
+| Service name, `aliases`, `links`, `container_name`, `hostname`, `PROJECT-SERVICE-1` | Headless Services. Every container port is reachable through these names. |
 | `ports` | Host ports. A port without a host port number becomes a node port, which `compose ps` shows. |
 | `networks` | NetworkPolicies. Unpublished ports are reachable only from the service's networks. An `internal` network has no external access. |
-| `volumes` | PersistentVolumeClaims (PVCs) of `--volume-size` (default 10Gi), initialized with the image's files. Bind mounts become `hostPath` volumes. |
+| `volumes` | PersistentVolumeClaims (PVCs) that are initialized with the image's files. They have no size limit, unless you set `--volume-size` or the namespace has a quota or LimitRange. Bind mounts become `hostPath` volumes. |
 | `VOLUME` in the image | An anonymous volume, unless a mount already covers the path; see "Anonymous volumes" below. |
 | `secrets`, `configs` | Secrets and ConfigMaps with the key `content`. Pods are replaced when the content changes. |
 | `external: true` | A PVC, Secret or ConfigMap that you create in the project's namespace. An external network allows traffic from any source. |
-| `healthcheck` | A readiness probe. |
+| `healthcheck`, or the image's `HEALTHCHECK` | A readiness probe. |
+| `devices` | `hostPath` volumes with access to the devices; see `keelson help devices`. |
+| `runtime` | The RuntimeClass of that name. |
 | `depends_on` | The order in which `up` starts the services. Supports `service_started`, `service_healthy` and `service_completed_successfully`. |
 | `build` | An image in the cluster's registry; see `keelson help builds`. |
 | `labels` | Annotations. |
@@ -11142,21 +11448,18 @@ objects remain in it.
 
 The service `my_db` has the Kubernetes name `my-db`, and both names resolve in DNS. Two services such as `a_b` and `a-b`
 would have the same Kubernetes name, so the second service is rejected. The names of projects, volumes, networks,
-secrets and configs can conflict in the same way.
+secrets and configs can conflict in the same way. Names with dots or a leading digit, such as `db.local`, also resolve.
 
-### Workload kinds
+### Restart policies
 
-The first matching row determines the kind of workload that runs a service:
+| `restart` | Kind | The container restarts |
+|---|---|---|
+| Not set, or `"no"` | Job | Never, not even after a reboot |
+| `on-failure`, `on-failure:N` | Job | After a nonzero exit code |
+| `always`, `unless-stopped` | Deployment | After every exit and every reboot, until you stop it |
 
-| The service | Kind |
-|---|---|
-| is listed in a `depends_on` with `service_completed_successfully`, or has `restart: "no"` or `on-failure:N` | Job |
-| has `restart: always` or `unless-stopped` | Deployment |
-| has `ports`, `expose` or a `healthcheck` | Deployment |
-| is a dependency of another service, and has no `command`, `entrypoint` or `build` | Deployment |
-| matches none of the rows above | Job |
-
-A service that runs as a Job has no time limit. A finished Job does not run again until the next `keelson compose up`.
+A service that another one awaits with `service_completed_successfully` is always a Job. A Job has no time limit.
+`keelson compose up` and `start` run a finished Job again.
 
 ### Anonymous volumes
 
@@ -11169,6 +11472,10 @@ StatefulSet, or its Job becomes an Indexed Job. `volumes_from` then shares only 
 
 ## Upgrade from an earlier release
 
+Earlier releases ran some services without `restart` as Deployments. These keep running, and keep restarting, until you
+remove them. Add `restart: unless-stopped` to the services that must return after a crash or a reboot. Existing volumes
+keep their size limit; raise it with `--volume-size`.
+
 A container started by an earlier Keelson release might have no volume at the image's `VOLUME` path. The data at that
 path is then stored inside the container. `keelson compose up` prints a warning, and replaces that container only if you
 add `--force-recreate`. Save the data with `kubectl cp` first.
@@ -11179,26 +11486,22 @@ scale the service, first save the volume's data and run `keelson compose down`.
 ## Limits
 
 - A service cannot mount the Docker socket or share another container's network, PID or IPC namespace. A build cannot
-  use secrets, or a URL as its context.
-- Static IP addresses, volume drivers, GPUs, lifecycle hooks, `devices` without `privileged`, and group names in
+  use a URL as its context.
+- Static IP addresses, volume drivers, `gpus`, lifecycle hooks, `device_cgroup_rules`, and group names in
   `group_add` are rejected.
-- An image's `HEALTHCHECK` is not run. A service without a `healthcheck` is considered healthy as soon as it is running.
 - If a service has anonymous volumes and several replicas, the service name can have at most 52 characters. Its replicas
   have the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.
 - `keelson compose up` starts services in `depends_on` order, creates volumes for an image's `VOLUME` paths, and copies
   the image's files into new volumes. If you apply the output of `keelson compose up --dry-run` instead, these steps are
-  skipped. After a reboot, all services start at the same time.
+  skipped. After a reboot, all services with a restart policy start at the same time.
 - To copy an image's files into a new volume, `keelson compose up` needs `sh` and `cp` in the image. It prints a warning
   if either is missing.
 - Most `sysctls` work only if the node allows them, for example with
   `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
-- A service name or alias that contains a dot or starts with a digit does not resolve in DNS. An alias cannot refer to
-  different services on different networks.
+- An alias cannot refer to different services on different networks.
 - Projects cannot share volumes. To reach a service in another project, use the hostname `SERVICE.PROJECT`.
-- After `keelson compose down`, the next `keelson compose up` builds the images again. The old images stay in the
-  registry.
-- `keelson compose` has no `exec` or `run` subcommand; use kubectl. Instead of `restart`, use `up --force-recreate`.
-  Instead of `pull`, set `pull_policy: always`.
+- After `keelson compose down`, the next `keelson compose up` builds the images again, from the build cache. `down -v`
+  and `down --rmi` delete that cache. The old images stay in the registry.
 - The maximum sizes are 500 services per project, 4 MiB per Compose file, 1 MiB per secret and 2,000 ports per port range.
 
 """#),
@@ -11233,7 +11536,9 @@ The exit code is 125 for an invalid flag, and 1 for any other failure.
 Keelson reads stack files and `.env` as it does for Compose (`keelson help compose`). If Keelson ignores an unsupported
 key in a stack file, it prints a warning with the line number.
 
-`keelson init` and `keelson join` replace `docker swarm init` and `docker swarm join`. To prepare, add and remove hosts, see
+`keelson swarm init`, `swarm join-token worker|manager` and `swarm join --token TOKEN ADDRESS` run `keelson init`,
+`keelson token create` and `keelson join`. To join as a manager, add `--roles all`.
+To prepare, add and remove hosts, see
 `keelson help hosts` and `keelson help fleet`.
 
 ## How Swarm maps to Kubernetes objects
@@ -11694,7 +11999,7 @@ Simulation    Simulator
 Cluster       Cluster* (up, init, join, certificates, upgrades)
               Daemons (flags and startup of each component)  CommandKit (shared by all commands)
 AddOns        Monitoring*  PromQL  Dashboard  Delivery* (registry, builds, pipelines, rollouts)
-              Docker* (Compose, Swarm)  Mesos* (Marathon, offers)  AddOnBundles (the catalog)
+              Docker* (Compose, Swarm)  Mesos* (Marathon, offers)  ACME*  AddOnBundles (the catalog)
               ControllerRuntime* (runs the controllers of add-ons)
 DataPlane     NodeAgent* (pods)  ImageStore*  NodeNetwork* (Services, DNS, Ingress, policies)
 ControlPlane  APIServer*  ReconcilerRuntime*  Reconcilers (and the scheduler)
@@ -12019,6 +12324,7 @@ flags:
 | `network` | Writes Services, EndpointSlices and Nodes to the keys under `/network/`, which proxies and DNS servers read |
 | `network-policy` | Writes the keys under `/network/policy/`, and warns about policies that a node does not enforce: `keelson help network-policies` |
 | `kube-dns-service` | With `--kube-dns-service`, creates the Service `kube-system/kube-dns` at 10.96.0.10, unless that name or address is in use |
+| `gateway` | Assigns Gateways and their routes to nodes, and writes their conditions: `keelson help gateway-api` |
 | `ingress` | Assigns each Ingress to the nodes that its IngressClass selects; writes the Ingress status and events: `keelson help ingress` |
 | `load-balancer` | Assigns addresses and nodes to LoadBalancer Services, or manages cloud load balancers: `keelson help load-balancers` |
 | `kubernetes-service` | Maintains the Service `default/kubernetes` at 10.96.0.1, port 443 |
@@ -12339,6 +12645,7 @@ class Greeting(lab.Case):
 ```sh
 swift format lint --strict --recursive Package.swift Sources Tests Bench
 .ci/python       # run ruff and mypy; the files listed in .ci/unchecked-python are exempt
+.ci/javascript   # run ESLint and tsc, which micromamba installs; see .ci/unchecked-javascript
 .ci/generated    # fail if a generated file is out of date
 ```
 
