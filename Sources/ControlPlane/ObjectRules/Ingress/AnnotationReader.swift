@@ -2,7 +2,8 @@ import Base
 import NetworkModel
 import Objects
 
-/// Reads the values of ingress-nginx annotations, and records which were read and which are invalid.
+/// Reads the values of ingress-nginx annotations, and records which were read and which are
+/// invalid.
 struct AnnotationReader {
   let annotations: [String: String]
   private(set) var handled: Set<String> = []

@@ -77,6 +77,9 @@ public struct IngressAnnotations {
 
   /// The reason why the Ingress must not be served, if there is one.
   public var refusal: String? {
+    if nginx.isCanary {
+      return "canary Ingresses are not supported; use the weights of an HTTPRoute"
+    }
     guard !unenforced.isEmpty else {
       return nginx.securityErrors.first.map { "\($0); until then, requests fail with status 503" }
     }

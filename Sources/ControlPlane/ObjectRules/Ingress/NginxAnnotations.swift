@@ -18,6 +18,8 @@ public struct NginxAnnotations {
   public private(set) var rewriteTarget: String?
   public private(set) var usesPatterns = false
   public private(set) var redirectsWWW = false
+  /// Whether the Ingress adds to another one, whose access restrictions it would inherit.
+  public private(set) var isCanary = false
   public private(set) var logsAccess: Bool?
   /// The errors in security settings. An Ingress that has any is not served.
   private(set) var securityErrors: [String] = []
@@ -33,6 +35,7 @@ public struct NginxAnnotations {
     let clients = clientFilters()
     let logins = [basicAuth(in: meta.namespace), externalAuth(NetworkingV1.Ingress(ingress).spec)]
     readBackendTLS(in: meta.namespace)
+    isCanary = reader.flag("canary") == true
     securityErrors = exchange(&reader.errors, with: [])
     // A browser sends no credentials with a preflight request, so CORS precedes authentication.
     filters = clients + ([cors(), bodyLimit()] + logins).compactMap(\.self)

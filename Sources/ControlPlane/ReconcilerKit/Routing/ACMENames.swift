@@ -13,7 +13,8 @@ public enum ACMENames {
     object.meta.annotations[annotation]?.lowercased() == "true"
   }
 
-  /// Returns the account's thumbprint if the object requests certificates and the add-on is enabled.
+  /// Returns the account's thumbprint if the object requests certificates and the add-on is
+  /// enabled.
   public static func thumbprint(for object: StoredObject, in view: ClusterView) -> String? {
     guard isRequested(by: object) else { return nil }
     return view[account]?.json["data"]?["thumbprint"]?.string.flatMap(Base64.decode)?.text

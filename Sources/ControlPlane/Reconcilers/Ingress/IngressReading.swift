@@ -35,6 +35,7 @@ struct IngressReading {
     )
     record = IngressRecord(seniority: ingress.createRevision, routes: [])
     read(annotations)
+    if nginx.isCanary { return }
     let spec = NetworkingV1.Ingress(ingress).spec
     let rules = spec.rules
     for rule in rules {

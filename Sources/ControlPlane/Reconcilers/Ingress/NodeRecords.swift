@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an Ingress,
-/// and `<plural>_<namespace>.<name>` for an object of Gateway API.
+/// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an
+/// Ingress, and `<plural>_<namespace>.<name>` for an object of Gateway API.
 enum NodeRecords {
   /// A transaction of the store holds three times as much.
   static let bytesMax = 512 << 10

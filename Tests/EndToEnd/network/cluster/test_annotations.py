@@ -103,6 +103,12 @@ class Annotations(IngressCase):
             self.await_event(f"bad{index}", message)
             self.await_answer(503, f"x.bad{index}.test")
 
+    def test_a_canary_does_not_replace_a_restricted_ingress(self):
+        self.annotated("canary", rule("shop.test", "b"), waits=False, canary="true", canary_weight="0")
+        self.await_event("canary", "canary Ingresses are not supported")
+        self.annotated("main", rule("shop.test", "a"), allowlist_source_range="192.0.2.0/24")
+        self.assertEqual(self.ask("shop.test"), 403)
+
     def test_external_auth(self):
         port = self.enterContext(web.server("", OUTSIDE, OUTSIDE.address, Authenticator))
         self.service("login", port)
