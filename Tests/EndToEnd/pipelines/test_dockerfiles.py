@@ -54,7 +54,14 @@ class Dockerfiles(AppCase):
         expected = {"greeting": "it's $here\n", "expanded": "app on linux default\n", "lengths": "6 6\n",
                     "links": "0\n", "files": "parents/a/b.txt\n", "left": ""}
         self.assertEqual({name: answer(url + name) for name in expected}, expected)
-        lab.until(lambda: "org.example.team" in self.kubectl("describe", "pods").stdout, "the image's labels")
+        lab.until(lambda: "org.example.team" in self.kubectl("describe", "pods", "--show-events=true").stdout, "the image's labels")
+
+    def test_triggers_scripts_and_writable_mounts(self):
+        dockerfile = ("FROM busybox AS base\nVOLUME /www\nONBUILD COPY version /trigger\nFROM base\n"
+                      "RUN --mount=target=/s,rw --mount=from=busybox,source=/etc,target=/e,rw echo dirty | tee /s/version /e/passwd\n"
+                      "COPY version /\nRUN <<END\n#!/bin/sh\ncat /trigger /version > /www/both\nEND\n")
+        url = self.new(self.folder("triggers", {"Dockerfile": dockerfile + SERVE})).stdout.split()[-1]
+        self.assertEqual(lab.until(lambda: answer(url + "both"), "the file"), "oneone")
 
     def test_a_step_runs_again_only_if_its_inputs_change(self):
         def build(*flags, **files):
@@ -95,6 +102,8 @@ class TestNamespace(PipelineCase):
     def test_tests_run_in_a_namespace_that_has_agreed(self):
         self.kubectl("create", "namespace", "staging")
         self.addCleanup(self.kubectl, "delete", "namespace", "staging")
+        self.cluster.call("POST", "/api/v1/namespaces/staging/secrets",
+                          {"metadata": {"name": "git"}, "data": self.get("git", "secrets")["data"]})
         self.push("one")
         self.make_pipeline({"pollSeconds": 0}, testNamespace="staging",
                            tests=[{"name": "where", "command": ["grep", "search", "/etc/resolv.conf"]}])

@@ -16,6 +16,12 @@ public final class ImageBuilder {
   private var started: Set<Int> = []
   private var pulled: [[String?]: String] = [:]
 
+  /// A failed instruction, with the exit code of its command.
+  public struct StepFailure: Error, CustomStringConvertible {
+    public let description: String
+    public let exitCode: Int32
+  }
+
   private static let authFile = "/tmp/auth.json"
 
   public init(_ recipe: BuildRecipe, directory: String, report: @escaping (String) -> Void) throws {
@@ -63,39 +69,47 @@ public final class ImageBuilder {
     var plan = try StagePlan(stage: index, of: file, arguments: recipe.arguments)
     var id = try explaining("FROM \(plan.base)", line: plan.line) {
       let parent = try file.stage(named: plan.base).flatMap { $0 < index ? try stage($0) : nil }
-      let base = try parent?.id ?? pull(plan.base, platform: plan.platform)
-      let details =
-        base == "scratch"
-        ? "{}" : try Tool.output(of: cache.buildah + ["inspect", "--type=image", base])
-      let configuration = try JSONValue(parsing: Bytes(details)).at("Docker", "config")
+      var base = try parent?.id ?? pull(plan.base, platform: plan.platform)
+      var configuration = try self.configuration(of: base)
+      if !configuration.at("OnBuild").elements.isEmpty {
+        base = try runner(for: plan.triggerStep, on: base).runTriggers(arguments: recipe.arguments)
+        configuration = try self.configuration(of: base)
+      }
       try plan.complete(on: configuration, parent: parent?.plan)
-      return try removingTriggers(from: base, configuration)
+      return try removingVolumes(from: base, configuration)
     }
     for step in plan.steps {
-      let runner = StepRunner(
-        step: step, parent: id, context: context, cache: cache, usesCache: !recipe.ignoresCache,
-        resolve: resolve, report: report)
-      id = try explaining(step.title, line: step.line, runner.run)
+      id = try explaining(step.title, line: step.line, runner(for: step, on: id).run)
     }
     stages[index] = (id, plan)
     return (id, plan)
+  }
+
+  private func runner(for step: BuildStep, on parent: String) -> StepRunner {
+    StepRunner(
+      step: step, parent: parent, context: context, cache: cache, usesCache: !recipe.ignoresCache,
+      resolve: resolve, report: report)
+  }
+
+  private func configuration(of image: String) throws -> JSONValue {
+    if image == "scratch" { return [:] }
+    let details = try Tool.output(of: cache.buildah + ["inspect", "--type=image", image])
+    return try JSONValue(parsing: Bytes(details)).at("Docker", "config")
   }
 
   private func resolve(_ name: String) throws -> String {
     try file.stage(named: name).map(stage)?.id ?? pull(name, platform: nil)
   }
 
-  /// Removes `VOLUME` and `ONBUILD` from a base image, because the plan applies them.
-  private func removingTriggers(from base: String, _ configuration: JSONValue) throws -> String {
+  /// Removes `VOLUME` from a base image, because the plan applies it last.
+  private func removingVolumes(from base: String, _ configuration: JSONValue) throws -> String {
     guard
       configuration["Volumes"]?.object?.isEmpty == false
-        || !configuration.at("OnBuild").elements.isEmpty
     else { return base }
     return try cache.image(for: [base]) {
-      // buildah runs no triggers for a container in the OCI format.
       let container = try Tool.output(
-        of: cache.buildah + ["from", "--pull-never", "--format=oci", base])
-      try Tool.run(cache.buildah + ["config", "--volume=-", "--onbuild=", container])
+        of: cache.buildah + ["from", "--pull-never", "--format=docker", base])
+      try Tool.run(cache.buildah + ["config", "--volume=-", container])
       return try Tool.output(
         of: cache.buildah + [
           "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
@@ -145,7 +159,10 @@ public final class ImageBuilder {
   private func explaining(_ title: String, line: Int, _ body: () throws -> String) throws -> String
   {
     do { return try body() } catch {
-      throw error as? Dockerfile.Failure ?? Dockerfile.Failure(line: line, "\(title): \(error)")
+      if error is Dockerfile.Failure || error is StepFailure { throw error }
+      throw StepFailure(
+        description: "\(Dockerfile.Failure(line: line, "\(title): \(error)"))",
+        exitCode: (error as? Tool.Exit)?.code ?? 1)
     }
   }
 }

@@ -51,11 +51,44 @@ struct StepRunner {
     return try cached(run.instructions + flags + inputs) {
       if let script = run.script {
         try Files.replace("/work/script", with: Bytes(script), mode: 0o755)
-        flags.append("--volume=/work/script:\(BuildStep.Run.scriptPath):ro")
+        // Unlike a volume, a secret leaves no mount point in the layer.
+        flags.append("--secret=id=.script,src=/work/script")
+        run.mounts.append([
+          "type": "secret", "id": ".script", "target": BuildStep.Run.scriptPath, "mode": "0755",
+        ])
       }
       let isolation = ["unshare", "-n", "sh", "-ec", #"ip link set lo up; exec "$@""#, "sh"]
-      return try build(run.instructions, flags: flags, under: run.isOffline ? isolation : [])
+      let directory = try copyWritableMounts(of: &run)
+      return try build(
+        run.instructions, in: directory, flags: flags, under: run.isOffline ? isolation : [])
     }
+  }
+
+  /// Returns a context with copies for the bind mounts, if one is writable. Docker discards such
+  /// writes, but buildah would apply them to the context or to the cached image.
+  private func copyWritableMounts(of run: inout BuildStep.Run) throws -> String? {
+    let binds = run.mounts.enumerated().filter {
+      $1["type"] == "bind" && ($1["from"] == nil || $1["rw"] != nil)
+    }
+    guard binds.contains(where: { $1["rw"] != nil }) else { return nil }
+    try Files.removeTree(Self.staging)
+    try Files.makeFolder(Self.staging, mode: 0o755)
+    for (index, mount) in binds {
+      let container = try mount["from"].map {
+        try Tool.output(of: cache.buildah + ["from", "--pull-never", $0])
+      }
+      let root =
+        try container.map { try Tool.output(of: cache.buildah + ["mount", $0]) } ?? context.root
+      try Tool.run(["cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)"])
+      (run.mounts[index]["from"], run.mounts[index]["source"]) = (nil, "./\(index)")
+    }
+    return Self.staging
+  }
+
+  /// Runs the parent's `ONBUILD` instructions, which may read any file of the context.
+  func runTriggers(arguments: [String: String]) throws -> String {
+    let flags = arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
+    return try cached(flags + [context.digest(of: [""])]) { try build([], flags: flags) }
   }
 
   private func copy(_ action: BuildStep.Copy) throws -> String {

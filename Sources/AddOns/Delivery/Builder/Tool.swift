@@ -3,6 +3,11 @@ import Linux
 
 /// Runs the programs of the toolbox in a build pod.
 enum Tool {
+  struct Exit: Error, CustomStringConvertible {
+    let code: Int32
+    var description: String { "failed with exit code \(code)" }
+  }
+
   /// Runs a program whose output goes to the build's log.
   static func run(_ words: [String]) throws { try run(words, output: 1) }
 
@@ -26,6 +31,6 @@ enum Tool {
     var program = ProcessSpecification(path, Array(words.dropFirst()))
     program.descriptors = [nil, output, 1]
     let code = try Process.spawn(program).wait().shellCode
-    guard code == 0 else { throw BuildFailure("failed with exit code \(code)") }
+    guard code == 0 else { throw Exit(code: Int32(code)) }
   }
 }

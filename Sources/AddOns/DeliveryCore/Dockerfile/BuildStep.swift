@@ -26,7 +26,7 @@ public struct BuildStep: Sendable {
     /// A script with its own interpreter, to be mounted at `scriptPath`.
     public var script: String?
 
-    public static let scriptPath = "/dev/keelson-script"
+    public static let scriptPath = "/.keelson-script"
 
     public var instructions: [String] {
       let flags = mounts.map { options in

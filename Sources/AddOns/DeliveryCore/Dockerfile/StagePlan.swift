@@ -23,7 +23,8 @@ public struct StagePlan: Sendable {
   private var ownPort: UInt16?
   private var basePort: UInt16?
   private var pending: [String] = []
-  /// The instructions that no `RUN` depends on. buildah would discard what `RUN` writes to a `VOLUME`.
+  /// The instructions that no `RUN` depends on. buildah would discard what `RUN` writes to a
+  /// `VOLUME`.
   private var deferred: [String] = []
 
   public init(stage index: Int, of file: Dockerfile, arguments given: [String: String])
@@ -50,6 +51,10 @@ public struct StagePlan: Sendable {
   }
 
   public var line: Int { instructions[0].line }
+  /// The step for the `ONBUILD` instructions of the base.
+  public var triggerStep: BuildStep {
+    BuildStep(line: line, title: "ONBUILD", settings: [], action: nil)
+  }
 
   /// Plans the steps. `configuration` is the base's, and `parent` is its plan if it is a stage.
   public mutating func complete(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
@@ -68,10 +73,6 @@ public struct StagePlan: Sendable {
     (arguments, ownPort) = (parent?.arguments ?? arguments, parent?.ownPort)
     basePort = keys("ExposedPorts").compactMap(Self.tcpPort).min()
     addVolumes(keys("Volumes"))
-    for var trigger in try Instruction.all(in: texts("OnBuild").joined(separator: "\n")) {
-      trigger.line = line
-      try apply(trigger)
-    }
     for instruction in instructions.dropFirst() { try apply(instruction) }
     if pending.isEmpty, deferred.isEmpty { return }
     steps.append(

@@ -29,7 +29,7 @@ extension Command {
         return 0
       } catch {
         say("Error: \(error)")
-        return 1
+        return (error as? ImageBuilder.StepFailure)?.exitCode ?? 1
       }
     }
   }
