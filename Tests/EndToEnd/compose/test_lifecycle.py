@@ -105,7 +105,9 @@ class Lifecycle(ProjectCase):
         data = os.urandom(300_000)
         self.write("in/a b", "")
         (self.folder / "in/a b").write_bytes(data)
-        self.compose("cp", "in", "box:/tmp")
+        (self.folder / "in/link").symlink_to("a b")
+        for _ in range(2):
+            self.compose("cp", "in", "box:/tmp")
         self.compose("cp", "box:/tmp/in/a b", "copy")
         self.assertEqual((self.folder / "copy").read_bytes(), data)
         self.assertRegex(self.compose("port", "1st", "80").stdout, r":18084\n$")
@@ -126,11 +128,11 @@ class Lifecycle(ProjectCase):
     def test_wait_fails_for_an_unhealthy_container_and_a_missing_image(self):
         self.write("compose.yaml", """
             services:
-              sick: {image: nginx, healthcheck: {test: "exit 1", interval: 1s, timeout: 1s, retries: 1}}
+              sick: {image: nginx, healthcheck: {test: "echo no disk; exit 1", interval: 1s, timeout: 1h, retries: 2}}
               absent: {image: missing}
             """)
-        self.assertIn("not healthy", self.refusal("up", "--wait", "sick"))
-        self.assertIn("missing", self.refusal("up", "--wait", "absent"))
+        self.assertRegex(self.refusal("up", "--wait", "sick"), "not healthy.*no disk")
+        self.assertIn("manifest unknown", self.refusal("up", "--wait", "absent"))
 
     @lab.slow(10)
     def test_a_volume_has_a_size_limit_only_on_request(self):

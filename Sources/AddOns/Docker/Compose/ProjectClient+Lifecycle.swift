@@ -3,6 +3,7 @@ public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 import Objects
 
 extension ProjectClient {
@@ -115,8 +116,19 @@ extension ProjectClient {
 
   /// Waits for a goal. An error starts with `place`.
   func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
-    let progress = try await progress(of: goal, within: goal.patience ?? timeout) {
-      if case .waiting = $0 { false } else { true }
+    let deadline = Machine.now() + min(goal.patience ?? timeout, timeout)
+    func isFinal(_ progress: Goal.Progress) -> Bool {
+      if case .waiting = progress { false } else { true }
+    }
+    var progress = try await progress(
+      of: goal, within: goal.failureLimit?.time ?? timeout, until: isFinal)
+    while !isFinal(progress), Machine.now() < deadline, let limit = goal.failureLimit {
+      progress =
+        if let message = try await checkFailure(of: goal, atLeast: limit.count) {
+          .failed(message)
+        } else {
+          try await self.progress(of: goal, within: .seconds(2), until: isFinal)
+        }
     }
     switch progress {
     case .reached(let state): tell("\(name ?? place) \(state)")
@@ -125,6 +137,20 @@ extension ProjectClient {
       throw Finding(
         at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
     }
+  }
+
+  /// Returns the message of a health check that has failed so often. Only Events have that count.
+  private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
+    for pod in try await client.list(path("pods", of: [goal.service]))
+    where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
+      let events = try await visible(
+        "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
+      )
+      if events.reduce(0, { $0 + ($1["count"]?.int64 ?? 1) }) >= count {
+        return events.last?["message"]?.string
+      }
+    }
+    return nil
   }
 
   /// Waits until the services are healthy or running, and fails as soon as one of them fails.

@@ -17,13 +17,16 @@ extension ComposeRun {
     target=$1
     if [ -d "$target" ]; then near=$target; target=$target/$2; else near=$(dirname "$target"); fi
     [ -d "$near" ] || { echo "the directory $near does not exist" >&2; exit 1; }
-    staging=$(mktemp -d "$near/.copy-XXXXXX")
+    staging=$(mktemp -dp "$near")
     trap 'chmod -R u+w "$staging"; rm -rf "$staging"' EXIT
     mkdir "$staging/files"
     tar -xp$3f - -C "$staging/files"
     source=$staging/files/$2
     if [ -d "$target" ]; then
       [ -d "$source" ] && [ ! -L "$source" ] || { echo "$target is a directory" >&2; exit 1; }
+      # The cp of BusyBox cannot replace a file with a link.
+      cp --version >/dev/null 2>&1 ||
+        find "$source" -type l -exec sh -c 'rm -f "$1/${2#"$0"}"' "$source" "$target" {} ';' || :
       for entry in "$source"/* "$source"/.[!.]* "$source"/..?*; do
         if [ -e "$entry" ] || [ -L "$entry" ]; then cp -a --remove-destination "$entry" "$target/"; fi
       done

@@ -103,6 +103,9 @@ struct PodSettings {
     }
     var context = try user(service["user"]?.text() ?? "")
     context["privileged"] = .flag(try service["privileged"]?.boolean())
+    if let rules = service["device_cgroup_rules"], rules.json != [], context["privileged"] != true {
+      findings.append(rules.unsupported("list the device files under `devices`"))
+    }
     context["readOnlyRootFilesystem"] = .flag(try service["read_only"]?.boolean())
     context["capabilities"] = .filled([
       "add": try capabilities("cap_add"), "drop": try capabilities("cap_drop"),

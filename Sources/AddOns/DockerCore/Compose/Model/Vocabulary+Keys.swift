@@ -14,7 +14,7 @@ extension Vocabulary {
       entrypoint env_file environment expose extends extra_hosts group_add hostname image ipc \
       labels links mem_limit mem_reservation network_mode pid privileged profiles pull_policy \
       read_only restart scale security_opt shm_size stdin_open stop_grace_period stop_signal \
-      sysctls tmpfs tty user volumes_from working_dir init runtime
+      sysctls tmpfs tty user volumes_from working_dir init runtime device_cgroup_rules
       """,
     ignored: [
       "logging attach": "the node stores and rotates all logs",
@@ -29,7 +29,7 @@ extension Vocabulary {
       "develop": "`compose watch` is not supported", "label_file": "use `labels`",
     ],
     refused: [
-      "gpus device_cgroup_rules": devices, "volume_driver": "volumes are stored on the node's disk",
+      "gpus": devices, "volume_driver": "volumes are stored on the node's disk",
       "post_start pre_stop": "run the hook as part of `command`",
       "credential_spec models provider use_api_socket": "this key requires Docker Engine",
     ],

@@ -10,7 +10,8 @@ public enum ObjectName {
     return label.count <= 63 ? label : "\(label.prefix(54))-\(digest(name))"
   }
 
-  /// Returns the Service for which the cluster's name server resolves a host name, if one can exist.
+  /// Returns the Service for which the cluster's name server resolves a host name, if one can
+  /// exist.
   static func service(forHost name: String) -> String? {
     let plain = name.lowercased().replacing(bytes: "_", with: "-")
     if label(name) == plain { return plain }

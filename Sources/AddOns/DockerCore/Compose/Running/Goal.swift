@@ -39,6 +39,17 @@ public struct Goal: Sendable {
     return workload.annotation(Mark.healthSeconds).flatMap { Int32($0) }.map { .seconds($0) }
   }
 
+  /// The number of failed checks that make a container unhealthy, and the least time for them.
+  public var failureLimit: (count: Int64, time: Duration)? {
+    let probe = workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"]
+    func setting(_ name: String) -> Int64 { max(1, probe?[name]?.int64 ?? 1) }
+    return patience.map {
+      let seconds = max(
+        1, $0.components.seconds - setting("failureThreshold") * setting("timeoutSeconds"))
+      return (seconds / setting("periodSeconds") + 1, .seconds(seconds))
+    }
+  }
+
   public var word: String {
     switch condition {
     case .started: "started"
