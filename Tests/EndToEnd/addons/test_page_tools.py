@@ -4,6 +4,7 @@ import json
 
 import lab
 import page_rig
+import yaml
 from page_rig import MARKUP, service, workload
 
 PROJECT = """
@@ -52,7 +53,7 @@ class Tools(page_rig.BrowserCase):
         self.show("resources", resource="configmaps")
         self.page.click("td button", "notes")
         self.assert_stays_text(".yaml")
-        self.assertEqual(self.page.each(".yaml"), [self.kubectl("get", "cm", "notes", "-oyaml").stdout])
+        self.assertEqual(yaml.safe_load(self.page.each(".yaml")[0]), json.loads(self.kubectl("get", "cm/notes", "-ojson").stdout))
         self.look("yaml")
 
     def test_a_shell_edits_a_file(self):

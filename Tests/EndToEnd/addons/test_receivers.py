@@ -3,6 +3,7 @@
 import email
 import email.policy
 import json
+import logging
 import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -88,6 +89,7 @@ class Receivers(lab.Case):
         def entry(name, port, **fields):
             return {"to": f"{name}@x.test", "from": "Küche <monitor@x.test>", "smarthost": f"{HOST}:{port}", **fields}
 
+        logging.getLogger("mail.log").disabled = True
         self.mail = {}
         implicit = {"ssl_context": self.tls, "auth_require_tls": False, "auth_exclude_mechanism": ["PLAIN"]}
         for port, options in (25, {}), (587, {"tls_context": self.tls}), (465, implicit):

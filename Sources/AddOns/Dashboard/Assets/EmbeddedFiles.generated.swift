@@ -1327,7 +1327,7 @@ function deletion(pod) {
 // @ts-check
 // Shows the state of a canary or blue-green rollout, with the actions of `keelson rollout`.
 
-import { request } from "../core/api.js";
+import { Refusal, request, requestJSON } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { objectPath } from "../model/objects.js";
 import { watch } from "../sources/watch.js";
@@ -1338,7 +1338,7 @@ import { badge, button } from "./widgets.js";
 /**
  * @typedef {object} Rollout
  * @property {string} kind
- * @property {{ name: string, namespace: string, resourceVersion: string }} metadata
+ * @property {{ name: string, namespace: string }} metadata
  * @property {{ attempt?: object } & Record<"phase" | "message" | "failedRS" | "request", string>}
  *   [status]
  */
@@ -1372,11 +1372,16 @@ export function canary({ kind, metadata: { name, namespace } }) {
 
 /** @param {string} verb @param {Rollout} rollout */
 function action(verb, rollout) {
-  const { name, resourceVersion } = rollout.metadata;
-  // A promotion applies only to the step that the user saw. An abort is always safe.
-  const metadata = verb === "Abort" ? {} : { resourceVersion };
-  const body = { metadata, status: { request: verb.toLowerCase() } };
-  const act = () => request(`${objectPath(rollout)}/status`, { method: "PATCH", body });
+  const { name } = rollout.metadata;
+  const act = async () => {
+    /** @type {Rollout} */
+    const current = await requestJSON(objectPath(rollout), {});
+    if (verb === "Promote" && current.status?.message !== rollout.status?.message) {
+      throw new Refusal(409, "The rollout has changed. Cancel, and review its current step.");
+    }
+    const body = { status: { request: verb.toLowerCase() } };
+    await request(`${objectPath(rollout)}/status`, { method: "PATCH", body });
+  };
   const question = { title: `${verb} ${name}?`, verb, content: EFFECTS[verb], act };
   return button(verb, () => confirm(question), { key: verb });
 }
@@ -2929,11 +2934,11 @@ dialog {
 
     > * {
       position: relative;
-      flex: 1 0 16%;
+      flex: 1 0 14%;
       flex-direction: column;
       gap: 2px;
       padding: 6px 1px;
-      font-size: 10px;
+      font-size: 9px;
     }
 
     > button, kbd { display: none; }
@@ -2960,6 +2965,7 @@ dialog {
 .card { border: 1px solid var(--line); border-radius: 10px; background: var(--surface); }
 .panel { display: flex; flex-direction: column; gap: 10px; padding: 14px 16px; }
 .legend { display: inline-flex; align-items: center; gap: 6px; margin-right: 8px; }
+.legend b { flex: none; }
 .chips { display: flex; flex-wrap: wrap; gap: 4px; }
 .chip { padding: 1px 6px; border-radius: 4px; background: var(--sunken); font-size: 11px; }
 .dot { flex: none; width: 8px; height: 8px; border-radius: 50%; background: var(--fill); }

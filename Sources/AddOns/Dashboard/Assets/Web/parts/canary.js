@@ -1,7 +1,7 @@
 // @ts-check
 // Shows the state of a canary or blue-green rollout, with the actions of `keelson rollout`.
 
-import { request } from "../core/api.js";
+import { Refusal, request, requestJSON } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { objectPath } from "../model/objects.js";
 import { watch } from "../sources/watch.js";
@@ -12,7 +12,7 @@ import { badge, button } from "./widgets.js";
 /**
  * @typedef {object} Rollout
  * @property {string} kind
- * @property {{ name: string, namespace: string, resourceVersion: string }} metadata
+ * @property {{ name: string, namespace: string }} metadata
  * @property {{ attempt?: object } & Record<"phase" | "message" | "failedRS" | "request", string>}
  *   [status]
  */
@@ -46,11 +46,16 @@ export function canary({ kind, metadata: { name, namespace } }) {
 
 /** @param {string} verb @param {Rollout} rollout */
 function action(verb, rollout) {
-  const { name, resourceVersion } = rollout.metadata;
-  // A promotion applies only to the step that the user saw. An abort is always safe.
-  const metadata = verb === "Abort" ? {} : { resourceVersion };
-  const body = { metadata, status: { request: verb.toLowerCase() } };
-  const act = () => request(`${objectPath(rollout)}/status`, { method: "PATCH", body });
+  const { name } = rollout.metadata;
+  const act = async () => {
+    /** @type {Rollout} */
+    const current = await requestJSON(objectPath(rollout), {});
+    if (verb === "Promote" && current.status?.message !== rollout.status?.message) {
+      throw new Refusal(409, "The rollout has changed. Cancel, and review its current step.");
+    }
+    const body = { status: { request: verb.toLowerCase() } };
+    await request(`${objectPath(rollout)}/status`, { method: "PATCH", body });
+  };
   const question = { title: `${verb} ${name}?`, verb, content: EFFECTS[verb], act };
   return button(verb, () => confirm(question), { key: verb });
 }
