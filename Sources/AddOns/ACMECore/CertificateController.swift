@@ -5,7 +5,8 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// Decides when certificates are ordered. Its keys are the Secrets that Ingresses and Gateways name.
+/// Decides when certificates are ordered. Its keys are the Secrets that Ingresses and Gateways
+/// name.
 public struct CertificateController: Controller {
   /// Returns the validity of a PEM certificate, or nil unless it has all of the hosts.
   public typealias Inspect = (_ chain: Bytes, _ hosts: [String]) -> ClosedRange<WallTime>?

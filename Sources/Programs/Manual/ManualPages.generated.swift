@@ -4826,6 +4826,7 @@ Skipper, Cilium, Voyager, BunkerWeb, ngrok and cloud load balancers.
 | Annotation that is not listed above | Effect |
 |---|---|
 | Access restrictions: authentication, client certificates, allow and deny lists, rate limits, firewalls, TLS options, snippets, middlewares, plugins | **The Ingress is not served.** It gets no address, and its paths return 503 |
+| `canary: "true"` | The Ingress is not served, and the main Ingress receives all requests |
 | `allow-http: "false"`, and equivalents of `ssl-redirect` | HTTP is redirected to HTTPS |
 | Any other annotation | Ignored, and reported in an event |
 
@@ -10682,7 +10683,8 @@ it records the delivery. The process can also be killed after it sends a new ale
   format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
   can send webhook requests from the add-on's host to any address on the local network or the internet.
-- Templates do not support `define`, `template`, `break`, `continue`, `slice` or `toTime`. The
+- Templates do not support `define`, `template`, `break`, `continue`, `slice`, `toTime`, `date`, or methods with
+  arguments such as `.Remove` and `.Format`. The
   output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
   total at most 64 MiB. The `monitoring` add-on stores no new series once the number of series in memory reaches its
@@ -10914,6 +10916,7 @@ namespace's image tags. For this reason, Keelson deploys built images by digest.
 - Built images have no layer history for `docker history`.
 - `RUN --mount=type=ssh`, `RUN --security=insecure`, `ADD` from a Git repository, and user IDs above 65535 are not
   supported.
+- `ADD --chown` does not change the owners of the files in an archive.
 - If the node's file system does not support overlay mounts, each layer needs the disk space of a full image.
 - The source directory is limited to 500,000 files and 8 GiB. A build times out after one hour.
 - If you interrupt `keelson app new`, the build continues in the cluster, but the image is not deployed.
@@ -10999,7 +11002,7 @@ a failed request for about one minute, and then records a `WebhookFailed` Event.
 | `build.target`, `.args`, `.resources` | Dockerfile stage, map of `ARG` values, and resources of the build container | |
 | `build.secretName` | Secret whose keys are available to `RUN --mount=type=secret,id=KEY` | |
 | `build.noCache` | Run every build step again | `false` |
-| `testNamespace` | Namespace for the tests. It must have the annotation `keelson.dev/tests-of` with the Pipeline's namespace | The Pipeline's namespace |
+| `testNamespace` | Namespace for the tests. It must have the annotation `keelson.dev/tests-of` with the Pipeline's namespace, and its own copy of `source.secretName` | The Pipeline's namespace |
 | `tests[].name`, `.command`, `.env`, `.resources` | Same as the container fields with these names | |
 | `tests[].image` | Image for the test; if set, the test runs in `/work/source` | The built image |
 | `tests[].servePort` | If set, the built image runs as a sidecar container. The test starts when the sidecar listens on this port at 127.0.0.1 | |
@@ -11395,7 +11398,7 @@ removes the entire project.
 | `rm` | Removes stopped services |
 | `pull` | Pulls the images. The next `up` replaces the containers whose image has changed. |
 | `cp` | Copies files to or from a running container, which needs `sh` and `tar` |
-| `ps`, `ls`, `top`, `port`, `images`, `logs` | Shows containers, projects, processes, published ports, images or logs |
+| `ps`, `ls`, `top`, `port`, `images`, `logs` | Shows containers, projects, processes, published ports, images or logs. `ps` includes exited containers, and `logs` covers the current run. |
 
 **Unlike in Docker, a container that starts again gets a new file system.** Only volumes, including the image's `VOLUME`
 paths, keep their files.
@@ -11487,7 +11490,7 @@ scale the service, first save the volume's data and run `keelson compose down`.
 
 - A service cannot mount the Docker socket or share another container's network, PID or IPC namespace. A build cannot
   use a URL as its context.
-- Static IP addresses, volume drivers, `gpus`, lifecycle hooks, `device_cgroup_rules`, and group names in
+- Static IP addresses, volume drivers, `gpus`, lifecycle hooks, unprivileged `device_cgroup_rules`, and group names in
   `group_add` are rejected.
 - If a service has anonymous volumes and several replicas, the service name can have at most 52 characters. Its replicas
   have the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.

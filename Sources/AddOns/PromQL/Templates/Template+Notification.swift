@@ -26,7 +26,8 @@ extension Template {
 }
 
 extension TemplateValue {
-  /// Calls a method of Alertmanager's lists of alerts, labels and pairs. Returns nil for other names.
+  /// Calls a method of Alertmanager's lists of alerts, labels and pairs. Returns nil for other
+  /// names.
   func method(_ name: String) throws(TemplateError) -> TemplateValue? {
     switch (self, name) {
     case (.list(let alerts), "Firing"), (.list(let alerts), "Resolved"):
