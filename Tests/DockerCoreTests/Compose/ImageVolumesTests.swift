@@ -70,7 +70,7 @@ import Testing
     }
     #expect(try stale(server(replicas: 3)) == [])
     #expect(try stale(server(replicas: 2, "command: serve")) == ["StatefulSet"])
-    #expect(try stale(server(replicas: 1)) == ["StatefulSet"])
+    #expect(try stale(server(replicas: 1)) == ["StatefulSet", "Service"])
   }
 
   @Test func `another service mounts the directory of the first replica`() throws {

@@ -22,10 +22,10 @@ import Testing
   }
 
   @Test(arguments: [
-    ("restart: unless-stopped", "Deployment"), ("expose: [80]", "Deployment"),
+    ("restart: unless-stopped", "Deployment"), ("expose: [80]", "Job"),
     ("command: migrate", "Job"), ("restart: no", "Job"), ("restart: on-failure:2", "Job"),
   ])
-  func `only servers are kept running`(key: String, kind: String) throws {
+  func `only a restart policy keeps a service running`(key: String, kind: String) throws {
     #expect(try workload(Folder(web: key))["kind"]?.string == kind)
   }
 
@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test func `a service that becomes a Job loses its Deployment and its old alias`() throws {
-    let old = Translation(try Folder(web: "expose: [80]", "container_name: front").project())
+    let old = Translation(try Folder(web: "restart: always", "container_name: front").project())
     let new = Translation(try Folder(web: "restart: no").project())
     #expect(inventory(old.objects).stale(for: old, recreating: false) == [])
     let stale = inventory(old.objects).stale(for: new, recreating: false)
@@ -50,7 +50,8 @@ import Testing
   @Test func `a service of another profile is no orphan`() throws {
     let old = try Folder("services: {a: {image: a}, b: {image: a}}").project()
     let new = try Folder("services: {a: {image: a, profiles: [debug]}}").project()
-    #expect(Set(inventory(Translation(old).objects).orphans(of: new).map(\.name)) == ["b"])
+    #expect(
+      Set(inventory(Translation(old).objects).orphans(of: new).map(\.name)) == ["b", "shop-b-1"])
   }
 
   @Test func `a pod of the old version does not meet a goal`() throws {
@@ -62,7 +63,7 @@ import Testing
       return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
     }
     #expect(try progress(old) == .waiting("no pod has been created"))
-    #expect(try progress(new) == .reached("healthy"))
+    #expect(try progress(new) == .reached("running"))
   }
 
   @Test func `a replica that has exited is not reported as healthy`() throws {

@@ -64,7 +64,7 @@ extension Conformance {
         ("help store snapshot save", "Usage: keelson store snapshot save"),
         ("help --search high availability", "Manual pages:\n  keelson help hosts "),
         ("help --search force-new-cluster", "\n  keelson up "),
-        ("help compse", "did you mean \"compose\"?"), ("swarm init", "'keelson init'"),
+        ("help compse", "did you mean \"compose\"?"), ("server", "'keelson init'"),
         ("describe pod", "'kubectl describe'"),
       ] {
         let outcome = try await keelson.run(words.split(separator: " ").map(String.init))
