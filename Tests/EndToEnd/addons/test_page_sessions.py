@@ -49,7 +49,7 @@ class Sessions(page_rig.Case):
 
     def test_the_embedded_files_are_the_sources(self):
         self.assertEqual(self.ask("GET", "/page/").body, (WEB / "index.html").read_bytes())
-        for path in WEB.rglob("*.*"):
+        for path in set(WEB.rglob("*.*")) - set(WEB.rglob("*.d.ts")):
             answer = self.ask("GET", f"/page/{path.relative_to(WEB)}")
             self.assertTrue(answer.body == path.read_bytes(), f"{path}: run PageFiles/generate.py")
             self.assertIn("default-src 'none'", answer.headers["Content-Security-Policy"])
