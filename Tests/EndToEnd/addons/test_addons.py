@@ -14,8 +14,9 @@ RECORD = "/api/v1/namespaces/kube-system/configmaps/keelson-addon-registry"
 NAMESPACE = "/api/v1/namespaces/keelson-registry"
 MERGE = "application/merge-patch+json"
 # A node makes these for its first pod and volume, and keeps every pod's last lines for a day.
+# It also keeps deleted volumes for `keelson undo`.
 OF_NODES = re.compile(
-    r"/nodes/n\d/(gone.*|resolvers|volumes|network(/keelson-node-\w+|/last-address)?)$")
+    r"/nodes/n\d/(gone.*|resolvers|volumes(/\.deleted.*)?|network(/keelson-node-\w+|/last-address)?)$")
 
 
 class AddOnCase(lab.Case):

@@ -93,7 +93,7 @@ class WithoutContainers(DemoCase):
         for name in FINDINGS:
             with self.subTest(name):
                 done = self.demo(name)
-                if name in ("discovery", "storage", "undo"):
+                if name in ("discovery", "storage", "undo", "limits"):
                     self.assertIn("requires containers", done.stderr)
                 else:
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
