@@ -7,6 +7,7 @@ made beforehand, as their user would.
 import contextlib
 import json
 import re
+import shlex
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -56,14 +57,37 @@ def deploy(settings):
 def healthcheck(check):
     if check.get("disable"):
         return {"test": ["NONE"]}
-    if check.get("interval", "").endswith("ms"):
-        return check | {"interval": f"{int(check['interval'][:-2]) / 1000}s"}
+    if isinstance(check.get("test"), str):
+        check = check | {"test": ["CMD-SHELL", check["test"]]}
     return check
+
+
+def amounts(value, key=""):
+    """Converts the durations and sizes in a value to numbers."""
+    if isinstance(value, dict):
+        return {name: amounts(member, name) for name, member in value.items()}
+    if key in ("interval", "timeout", "start_period", "delay", "window", "monitor", "stop_grace_period"):
+        units = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
+    elif key in ("memory", "mem_limit", "mem_reservation", "memswap_limit", "shm_size", "cpus"):
+        units = {"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
+    else:
+        return value
+    return sum(float(number) * units[unit] for number, unit in re.findall(r"([\d.]+)([ghkms]*)", str(value).lower()))
+
+
+def words(command):
+    return shlex.split(command) if isinstance(command, str) else command
 
 
 def essence(service):
     """Returns a service without the differences of mere notation."""
     notations = {
+        "command": words,
+        "entrypoint": words,
+        "build": lambda build: {"dockerfile": "Dockerfile"} | build,
+        "expose": lambda ports: list(map(str, ports)),
+        "environment": lambda variables: {name: str(value) for name, value in variables.items()},
+        "secrets": lambda secrets: [{"target": f"/run/secrets/{each['source']}"} | each for each in secrets],
         "deploy": deploy,
         "healthcheck": healthcheck,
         # Format 1 writes the first for the second. Keelson refuses both.
@@ -75,7 +99,7 @@ def essence(service):
         "depends_on": lambda others: {
             name: value.get("condition", "service_started") for name, value in others.items()},
     }
-    kept = {key: value for key, value in service.items() if value != {}}
+    kept = {key: value for key, value in amounts(service).items() if value != {}}
     kept.setdefault("network_mode", "bridge")
     return {key: notations[key](value) if key in notations else value
             for key, value in kept.items()}
