@@ -116,7 +116,7 @@ extension ProjectClient {
 
   /// Waits for a goal. An error starts with `place`.
   func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
-    let deadline = Machine.now() + min(goal.patience ?? timeout, timeout)
+    let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     func isFinal(_ progress: Goal.Progress) -> Bool {
       if case .waiting = progress { false } else { true }
     }

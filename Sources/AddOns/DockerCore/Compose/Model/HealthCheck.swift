@@ -35,7 +35,7 @@ public struct HealthCheck: Hashable, Sendable {
   }
 
   /// The time after which Docker would report a container that never passed as unhealthy.
-  public var patienceSeconds: Int {
+  public var deadlineSeconds: Int {
     startPeriodSeconds + retries * (intervalSeconds + timeoutSeconds)
   }
 }

@@ -73,7 +73,7 @@ public struct Translation: Sendable {
     annotations[Mark.dependencies] = JSONValue.dictionary(
       Dictionary(conditions) { first, _ in first }
     ).text()
-    annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.patienceSeconds) }
+    annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.deadlineSeconds) }
     annotations[Mark.restarts] = service.restart == .always ? "true" : nil
     annotations[Mark.oneOff] = service.original
     return annotations

@@ -34,7 +34,7 @@ public struct Goal: Sendable {
   }
 
   /// The time for which the health check may fail.
-  public var patience: Duration? {
+  public var healthTimeout: Duration? {
     guard condition == .healthy, hasCheck else { return nil }
     return workload.annotation(Mark.healthSeconds).flatMap { Int32($0) }.map { .seconds($0) }
   }
@@ -43,7 +43,7 @@ public struct Goal: Sendable {
   public var failureLimit: (count: Int64, time: Duration)? {
     let probe = workload.at("spec", "template", "spec", "containers")[0]?["readinessProbe"]
     func setting(_ name: String) -> Int64 { max(1, probe?[name]?.int64 ?? 1) }
-    return patience.map {
+    return healthTimeout.map {
       let seconds = max(
         1, $0.components.seconds - setting("failureThreshold") * setting("timeoutSeconds"))
       return (seconds / setting("periodSeconds") + 1, .seconds(seconds))
