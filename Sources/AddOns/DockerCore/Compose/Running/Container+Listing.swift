@@ -93,6 +93,6 @@ extension Listing {
     let rows = objects.map {
       ($0.object?.members ?? []).map { ($0.name, $0.value.string ?? $0.value.text()) }
     }
-    self.init(columns, rows: rows.map(Dictionary.init(uniqueKeysWithValues:)))
+    self.init(columns, rows: rows.map { Dictionary($0, uniquingKeysWith: { _, last in last }) })
   }
 }
