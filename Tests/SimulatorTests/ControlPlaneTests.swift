@@ -67,7 +67,8 @@ import Testing
   }
 }
 
-#if PLANTED_BUGS
+// The search takes minutes without optimization, so only `.ci/whole` runs it.
+#if PLANTED_BUGS && !DEBUG
   @Suite struct `A planted bug` {
     @Test(arguments: ControlSimulation.plantedBugs)
     func `is found by the general scenarios`(name: String) {

@@ -21,6 +21,7 @@ class CustomMetrics(lab.Case):
     def described(self):
         return self.kubectl("describe", "hpa").stdout
 
+    @lab.slow(35)
     def test_replicas_follow_metrics_of_pods_and_external_metrics(self):
         self.autoscale("own", {"type": "Pods", "pods": {
             "metric": {"name": "jobs"}, "target": {"type": "AverageValue", "averageValue": "15"}}}, 2)

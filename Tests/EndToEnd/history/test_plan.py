@@ -114,6 +114,7 @@ class Seeded(PlanCase):
             for pod in self.pods().values()))
         return self.pods()
 
+    @lab.slow(35)
     def test_it_predicts_the_restarts_and_the_pending_pods(self):
         totals = Counter()
         for seed in range(50 if lab.WHOLE else 4):

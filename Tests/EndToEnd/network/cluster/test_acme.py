@@ -47,6 +47,7 @@ class Certificates(GatewayCase):
     def await_certificate(self, host, result):
         lab.until(lambda: self.verified(host) == result, lambda: self.kubectl("get", "events").stdout)
 
+    @lab.slow(45)
     def test_issues_for_restricted_ingresses_and_for_gateways(self):
         restrictions = {"keelson.dev/https-redirect": "true", "nginx.ingress.kubernetes.io/whitelist-source-range": "192.0.2.1"}
         for name in "one", "two":
