@@ -31,6 +31,7 @@ struct HostWork: Sendable {
     switch part {
     case .containers:
       try ContainerRemains.remove(folder)
+      try KeptLayers(node: NodeDirectory(holding: folder)).removeIfEvicted(folder)
       try DeviceAllocator.release(folder)
     case .network: try network.detach(folder)
     case .volumes:

@@ -28,6 +28,8 @@ final class PrerequisiteRunner {
   private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
   private var foundRuntime: OCIRuntime?
   private var repairs: RepeatingTimer?
+  private var sweeps: RepeatingTimer?
+  private var unusedLayers: [String: Int] = [:]
 
   /// The proxy looks for drift as often.
   private static let repairInterval = Duration.seconds(10)
@@ -57,6 +59,20 @@ final class PrerequisiteRunner {
     repairs = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
       self?.repairNetwork(logger)
     }
+    sweeps = loop.scheduleRepeating(every: KeptLayers.sweepInterval) { [weak self] in
+      self?.sweepLayers()
+    }
+  }
+
+  private func sweepLayers() {
+    let layers = KeptLayers(node: NodeDirectory(configuration.folder))
+    loop.offload(to: cleaners) { [unusedLayers] in
+      Result { try layers.sweep(after: unusedLayers) }
+    } completion: { [weak self] outcome in
+      self?.unusedLayers = (try? outcome.get()) ?? [:]
+      guard case .failure(let error) = outcome else { return }
+      self?.logger.warn("failed to remove the files of deleted containers", ["error": "\(error)"])
+    }
   }
 
   private func repairNetwork(_ logger: Logger) {
@@ -72,6 +88,7 @@ final class PrerequisiteRunner {
 
   func close() {
     repairs?.cancel()
+    sweeps?.cancel()
     startedPlugins?.close()
     images.close()
     apiServer.close()

@@ -40,6 +40,10 @@ public final class PodNetwork: Sendable {
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
       }
+      if !spec.privateAddresses.isEmpty, !folder.isCompleted {
+        let used = (addresses + settings.clusterDNS).compactMap { IPAddress($0) }
+        try PrivateSubnets(pod: pod).connect(spec, in: namespace, clusterAddresses: used)
+      }
     }
     try folder.complete(sandbox, spec, addresses: addresses, settings: settings)
     return addresses

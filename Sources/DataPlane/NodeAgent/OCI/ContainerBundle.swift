@@ -11,6 +11,7 @@ import Objects
 ///     process               how further commands run in the container
 ///     seccomp               the filter as the runtime has compiled it
 ///     rootfs, upper, work   the overlay
+///     layer                 the path that replaces upper and work; see `KeptLayers`
 ///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
 /// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
@@ -39,7 +40,10 @@ struct ContainerBundle: Sendable {
       try ContainerHost.read(podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
     }
     let root = ContainerRoot(path: try placeOfRoot(for: sandbox.users), bundle: path)
-    try root.mount(layers: oci.image.layers, users: sandbox.users)
+    let layers = KeptLayers(node: NodeDirectory(holding: folder))
+    let kept = try layers.claim(oci.options, container: container, of: folder)
+    if let kept { try SmallFile.write(Bytes(kept), at: path + "/layer") }
+    try root.mount(layers: oci.image.layers, users: sandbox.users, kept: kept)
     var plan = BundlePlan(spec, in: sandbox, on: host)
     plan.quality = quality
     plan.processNamespace = processNamespace
@@ -91,7 +95,11 @@ struct ContainerBundle: Sendable {
     }
   }
 
+  /// The directory of the writable layer, if that is one of the `KeptLayers`.
+  var keptLayer: String? { try? Files.read(path + "/layer").text }
+
   func remove() throws(HostFailure) {
+    if let keptLayer { KeptLayers.noteUse(of: keptLayer) }
     try trying(to: "remove the OCI bundle \(path)") { () throws(Errno) in
       // The overlay goes first: its folders must not change while it is mounted.
       if Files.exists(openPlace) { try Mounts.removeTree(openPlace) }

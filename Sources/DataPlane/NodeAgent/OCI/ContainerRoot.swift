@@ -16,8 +16,10 @@ struct ContainerRoot {
   private static let volumesMax = 256
   private static let copyTimeout = Duration.seconds(600)
 
-  /// `layers` begins with the lowest.
-  func mount(layers: [String], users: Sandbox.UserNamespace?) throws(HostFailure) {
+  /// Mounts the layers, of which the lowest is first. `kept` is a directory from `KeptLayers`.
+  func mount(layers: [String], users: Sandbox.UserNamespace?, kept: String? = nil)
+    throws(HostFailure)
+  {
     // The kernel refuses a folder that is named twice, and the higher one hides the lower anyway.
     var seen: Set<String> = []
     var lower = layers.reversed().filter { seen.insert($0).inserted }
@@ -35,15 +37,16 @@ struct ContainerRoot {
     }
     try trying(to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)") {
       () throws(Errno) in
-      let (upper, work) = (bundle + "/upper", bundle + "/work")
+      let (upper, work) = ((kept ?? bundle) + "/upper", (kept ?? bundle) + "/work")
       for folder in [path, upper, work] { try Files.makeFolders(folder) }
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
       // An image without layers stands on the empty mount point.
       try Self.withShortNames(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
-        // Without `volatile`, unmounting syncs the whole disk. No root is ever mounted twice.
-        let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,volatile,lowerdir="
+        // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
+        let durability = kept == nil ? "volatile," : ""
+        let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,\(durability)lowerdir="
         try Mounts.mount(
           "overlay", at: path, type: "overlay",
           options: options + Array(names[2...]).joined(separator: ":"))

@@ -12,6 +12,7 @@ import NodeAgentCore
 ///     completed             says that the sysctls, hosts and resolv.conf are written
 ///     host-ids              see `HostIDClaim`
 ///     attachment result     see `PodNetwork`
+///     subnet_*              see `PrivateSubnets`
 ///
 /// Nothing is synced, since a loss of power takes the mounts too. All calls block.
 struct PodSandbox: Sendable {
@@ -64,7 +65,9 @@ struct PodSandbox: Sendable {
     guard Files.exists(path) else { return }
     try trying(to: "release the namespaces in \(path)") { () throws(Errno) in
       try Files.removeTree(idPath)
-      for name in try Files.list(path) { try Mounts.detach("\(path)/\(name)") }
+      let names = try Files.list(path)
+      try PrivateSubnets.disconnect(pin(.network), sandboxFiles: names)
+      for name in names { try Mounts.detach("\(path)/\(name)") }
       try hostIDs.release()
     }
   }

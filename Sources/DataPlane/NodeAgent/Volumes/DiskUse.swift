@@ -23,16 +23,20 @@ struct DiskUse {
   /// Measures the files that a container has written outside of volumes, and its logs.
   init(ofContainer name: String, in pod: PodDirectory) {
     let shared = PodLogs(pod).ownedLocation.map { ["\($0.directory)/\(name)"] } ?? []
+    let bundle = ContainerBundle(pod, container: name)
     self.init(
-      of: shared + [
-        ContainerBundle(pod, container: name).path,
+      of: shared + [bundle.keptLayer].compactMap(\.self) + [
+        bundle.path,
         AttemptDirectory(pod: pod, container: name).path, "\(pod.path)/logs/\(name)",
       ])
   }
 
-  /// Measures the pod directory and the pod's logs.
+  /// Measures the pod's directory, logs and kept layers.
   init(ofPod pod: PodDirectory) {
     let shared = PodLogs(pod).ownedLocation.map { [$0.directory] } ?? []
-    self.init(of: shared + [pod.path])
+    let layers = ((try? AttemptDirectory.all(in: pod)) ?? []).compactMap {
+      ContainerBundle(pod, container: $0.container).keptLayer
+    }
+    self.init(of: shared + layers + [pod.path])
   }
 }

@@ -47,6 +47,9 @@ public struct BundlePlan: Sendable {
   public func process() throws(HostFailure) -> ContainerProcess {
     let security = container.security
     var user = try accounts.user(for: security, imageUser: container.image.user)
+    if security.mergesImageGroups {
+      user.groups += try Set(container.options.groupNames).sorted().map(accounts.group(named:))
+    }
     // CDI ignores the group 0.
     user.groups = Set(user.groups + container.edits.groups.filter { $0 != 0 }).sorted()
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {

@@ -55,6 +55,13 @@ public struct ImageAccounts: Sendable {
     return ContainerUser(id: id, group: group, groups: all.sorted())
   }
 
+  func group(named name: String) throws(HostFailure) -> UInt32 {
+    guard let group = groups.first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
+      throw HostFailure("the image's /etc/group has no group \"\(name)\": use the group's number")
+    }
+    return group.id
+  }
+
   func home(of user: ContainerUser) -> String {
     let home = users.first { $0.id == user.id }?.home ?? ""
     return home.isEmpty || home.utf8.contains(0) ? "/" : String(home)

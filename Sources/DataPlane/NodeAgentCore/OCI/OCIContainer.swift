@@ -1,6 +1,6 @@
 public import ImageStoreCore
 
-/// Everything that makes a container of a command: its image, walls, mounts and resources.
+/// A container's image, security settings, mounts and resources.
 public struct OCIContainer: Hashable, Sendable {
   /// The image as the pod names it.
   public var imageName: String
@@ -14,6 +14,7 @@ public struct OCIContainer: Hashable, Sendable {
   /// The block volumes. Each target is the path of the device file.
   public var blockDevices: [VolumeMount] = []
   public var edits = ContainerEdits()
+  public var options = ContainerOptions()
   /// The limit in bytes for each size of huge pages.
   public var hugePages: [Int64: Int64] = [:]
   /// The only part that may change while an attempt runs.

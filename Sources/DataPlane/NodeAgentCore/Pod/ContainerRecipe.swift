@@ -83,6 +83,9 @@ struct ContainerRecipe: Sendable {
     oci.blockDevices = try setup.volumes.devices(of: reader)
     (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
     oci.edits.append(ContainerEdits(deviceVolumesOf: reader.value, in: fields.pod))
+    oci.options = try ContainerOptions(of: fields.pod)
+    // Kept files would escape the pod's storage limit, and have the owners of one user namespace.
+    if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
     try oci.security.resolveAppArmor(of: reader, in: fields.pod, on: reading.securityModules)
 
     var defaults = [EnvironmentVariable("PATH", Self.searchPath)]

@@ -23,6 +23,7 @@ final class PodSetup: Sendable {
     self.desired = desired
     var sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
     sandbox.bandwidth = PodBandwidth(annotations: desired["metadata"]?["annotations"])
+    sandbox.privateAddresses = try PrivateAddress.all(in: desired["metadata"]?["annotations"])
     self.sandbox = sandbox
     volumes = try PodVolumes(desired, name: name)
     storage = try StorageLimits(spec)

@@ -13,6 +13,7 @@ public struct SandboxSpec: Hashable, Sendable {
   /// Empty on the host's network, where containers open the host's ports themselves.
   public var ports: [PortMapping] = []
   public var bandwidth = PodBandwidth()
+  public var privateAddresses: [PrivateAddress] = []
   /// The pod's own names in /etc/hosts, the fully qualified one first.
   var ownNames: [String] = []
   var aliases: [HostAlias]

@@ -18,6 +18,7 @@ extension OCIContainer {
       "runtime": .string(runtime),
       "blockDevices": blockDevices.isEmpty ? .none : .array(blockDevices.map(\.json)),
       "edits": edits == ContainerEdits() ? .none : edits.json,
+      "options": options == ContainerOptions() ? .none : options.json,
       "sharedMemoryBytes": sharedMemoryBytes == 0 ? .none : .whole(sharedMemoryBytes),
       "hugePages": pages.isEmpty ? .none : .array(pages),
     ])
@@ -41,6 +42,7 @@ extension OCIContainer {
     if let field = reader.optional("runtime") { runtime = try field.string() }
     for device in try reader["blockDevices"].list() { blockDevices.append(try VolumeMount(device)) }
     sharedMemoryBytes = try reader.optional("sharedMemoryBytes")?.integer() ?? 0
+    if let field = reader.optional("options") { options = try ContainerOptions(field) }
     edits = try ContainerEdits(reader["edits"])
     for entry in try reader["hugePages"].list() {
       hugePages[try entry["pageBytes"].integer()] = try entry["limitBytes"].integer()

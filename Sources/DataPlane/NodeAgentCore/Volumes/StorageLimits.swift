@@ -26,6 +26,9 @@ public struct StorageLimits: Hashable, Sendable {
 
   public init() {}
 
+  /// Whether a container has an `ephemeral-storage` limit.
+  var hasTotalLimit: Bool { total != nil }
+
   init(_ spec: PodReader) throws(PodError) {
     for volume in try spec["volumes"].list() where volume["emptyDir"].isPresent {
       let source = volume["emptyDir"]

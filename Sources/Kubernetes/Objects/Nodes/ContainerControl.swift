@@ -19,6 +19,29 @@ public enum ContainerControl {
   /// follow, as in `keelson-device-rw-gpu`.
   public static let deviceVolumePrefix = "keelson-device-"
 
+  /// A pod annotation with a name under which the node keeps the containers' writable layers. They
+  /// pass to the next pod of the namespace that has the same name.
+  public static let keepFilesAnnotation = "keelson.dev/keep-files"
+  /// A pod annotation that prevents the removal of the layers with this name.
+  public static let reserveFilesAnnotation = "keelson.dev/reserve-files"
+  /// A pod annotation with additional groups from the image's /etc/group, separated by commas.
+  public static let groupsAnnotation = "keelson.dev/image-groups"
+  /// A pod annotation with addresses such as `172.20.0.2/24`, separated by spaces. The address of a
+  /// subnet itself requests any free address.
+  public static let privateAddressesAnnotation = "keelson.dev/private-addresses"
+  /// A pod annotation with the addresses that do not count as free.
+  public static let reservedAddressesAnnotation = "keelson.dev/reserved-addresses"
+  /// A pod annotation with a name by which other pods of the namespace can join a `Namespace`.
+  public static let sharedNameAnnotation = "keelson.dev/shared-name"
+
+  /// A Linux namespace that a container can share with another pod on its node.
+  public enum Namespace: String, CaseIterable, Sendable {
+    case network, pid, ipc
+
+    /// The pod annotation with the other pod's shared name.
+    public var annotation: String { "keelson.dev/join-" + rawValue }
+  }
+
   public static func isDeviceAccess(_ text: String) -> Bool {
     (1...3).contains(text.utf8.count) && text.utf8.allSatisfy("rwm".utf8.contains)
   }

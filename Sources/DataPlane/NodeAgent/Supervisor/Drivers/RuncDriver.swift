@@ -3,6 +3,7 @@ import EventLoop
 import JSON
 import Linux
 import NodeAgentCore
+import Objects
 
 /// Runs a container with runc, or with another OCI runtime that has the same command line. The
 /// driver signals and removes processes itself, because each run of runc takes at least 5 ms.
@@ -35,7 +36,7 @@ final class RuncDriver: ContainerDriver {
   func create(
     _ wiring: Wiring, in pod: PodSetting, then completion: @escaping Completion
   ) throws(HostFailure) {
-    guard let sandbox = pod.orders.sandbox else {
+    guard var sandbox = pod.orders.sandbox else {
       throw HostFailure("cannot create the container because the pod sandbox has not been created")
     }
     guard Signal(stopSignal: oci.stopSignal) != nil else {
@@ -55,11 +56,18 @@ final class RuncDriver: ContainerDriver {
     try cgroups.ensure(pod.orders.resources)
     try cgroups.limitPIDs(to: pod.orders.pidsMax)
     try cgroups.limitHugePages(of: spec.name, to: oci.hugePages)
+    var processOwner = try namespaceOwner(in: sandbox, pod.record)
+    for (kind, name) in oci.options.joined {
+      let owner = try NodeDirectory(holding: context.folder).sharedContainer(
+        named: name, boot: context.boot)
+      try sandbox.join(kind, of: owner.sandbox)
+      if kind == .pid { processOwner = owner.pid }
+    }
     let volumes = VolumeDirectories(context.folder)
     try bundle.make(
       spec, in: sandbox, quality: pod.orders.oomQuality,
       mounts: volumes.bind(oci.mounts, container: spec.name, users: sandbox.users) + ownMounts,
-      processNamespace: namespaceOwner(in: sandbox, pod.record).map { "/proc/\($0)/ns/pid" })
+      processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
     let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
       let call = try RuncCall(program, context, of: folder)

@@ -1,0 +1,124 @@
+import Base
+import Linux
+import Netlink
+import NodeAgentCore
+
+/// Connects a pod to private subnets.
+///
+/// Each subnet is a bridge in a network namespace of its own, so it changes no route of the host.
+/// Every connected pod mounts that namespace in its sandbox, and the kernel removes it with the
+/// last mount. A port is named after its address, so the kernel also refuses duplicates.
+struct PrivateSubnets {
+  let pod: PodDirectory
+
+  private static let filePrefix = "subnet_"
+  private static let bridge = "bridge"
+  private static let mtu: UInt32 = 1500
+
+  /// Adds the interfaces `net0`, `net1` and so on. No subnet may contain one of `clusterAddresses`.
+  func connect(_ spec: SandboxSpec, in network: String, clusterAddresses: [IPAddress])
+    throws(HostFailure)
+  {
+    for (index, request) in spec.privateAddresses.enumerated() {
+      let subnet = request.subnet
+      if let address = clusterAddresses.first(where: subnet.contains) {
+        throw HostFailure(
+          "the private subnet \(subnet) contains the cluster address \(address); choose another")
+      }
+      let shared = try namespace(
+        named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")
+      let isConnected = try trying(to: "connect to the subnet \(subnet)") { () throws(Errno) in
+        try Self.addInterface("net\(index)", for: request, in: network, to: shared)
+      }
+      guard isConnected else {
+        throw HostFailure(
+          request.fixed.map { "the address \($0) is in use by another pod" }
+            ?? "the subnet \(subnet) has no free address; use a larger subnet")
+      }
+    }
+  }
+
+  /// Frees the addresses, given the names of the sandbox's files. A container of another pod can
+  /// keep the network namespace, and with it the interfaces, for longer.
+  static func disconnect(_ network: String, sandboxFiles: [String]) throws(Errno) {
+    let count = sandboxFiles.count { $0.hasPrefix(bytes: filePrefix) }
+    guard count > 0, Mounts.isMountPoint(network) else { return }
+    for index in 0..<count { try removeInterface("net\(index)", in: network) }
+  }
+
+  /// Mounts the subnet's namespace in the sandbox, and returns the path.
+  private func namespace(named name: String) throws(HostFailure) -> String {
+    let (node, own) = (NodeDirectory(holding: pod), "\(PodSandbox(pod).path)/\(name)")
+    try withDirectoryLock(node.podsPath) { () throws(HostFailure) in
+      let paths = try node.pods().map { "\(PodSandbox($0).path)/\(name)" }
+      try trying(to: "mount \(own)") { () throws(Errno) in
+        try Mounts.removeTree(own)
+        guard let existing = paths.first(where: Mounts.isMountPoint) else {
+          return try Namespaces.make(.network, at: own)
+        }
+        try Files.open(own, [.write, .create]).close()
+        try Mounts.mount(existing, at: own, [.bind])
+      }
+    }
+    return own
+  }
+
+  /// Returns false if all candidate addresses are in use.
+  private static func addInterface(
+    _ name: String, for request: PrivateAddress, in network: String, to shared: String
+  ) throws(Errno) -> Bool {
+    try removeInterface(name, in: network)
+    var kernel = try NetlinkSocket.routes(in: network)
+    let peerNamespace = try Files.open(shared, .read)
+    defer { extendLifetime(peerNamespace) }
+    for address in request.candidates {
+      // A replacement pod gets the same MAC address, so the other pods' ARP caches stay valid.
+      let id = CRC32C.checksum(Bytes(address.octets))
+      let hardwareAddress = [0x02, 0x42] + IPAddress(.v4, bits: UInt128(id)).octets
+      do throws(Errno) {
+        try kernel.perform([
+          NetworkLink.addVeth(
+            named: name, hardwareAddress: hardwareAddress, mtu: mtu, peer: "port\(id)",
+            peerNamespace: peerNamespace.rawValue)
+        ])
+      } catch .exists {
+        continue
+      }
+      try addToBridge("port\(id)", in: shared)
+      try Namespaces.within(network: network) { () throws(Errno) in
+        try IPStack.setIPv6(address.family == .v6, onLink: name)
+      }
+      let index = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init).index
+      try kernel.perform([
+        NetworkLink.setUp(index: index),
+        NetworkLink.addAddress(
+          address, prefixLength: request.subnet.prefixLength, scope: .global, index: index),
+      ])
+      return true
+    }
+    return false
+  }
+
+  private static func addToBridge(_ name: String, in shared: String) throws(Errno) {
+    var kernel = try NetlinkSocket.routes(in: shared)
+    try unless(.exists) { () throws(Errno) in
+      try kernel.perform([
+        NetworkLink.addBridge(
+          named: bridge, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu)
+      ])
+    }
+    let master = try kernel.answer(to: NetworkLink.find(named: bridge), NetworkLink.init).index
+    let port = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init).index
+    try kernel.perform([
+      NetworkLink.setUp(index: master), NetworkLink.join(index: port, bridge: master),
+      NetworkLink.setUp(index: port),
+    ])
+  }
+
+  private static func removeInterface(_ name: String, in network: String) throws(Errno) {
+    var kernel = try NetlinkSocket.routes(in: network)
+    try unless(.noDevice) { () throws(Errno) in
+      try kernel.perform([NetworkLink.delete(named: name)])
+    }
+  }
+}

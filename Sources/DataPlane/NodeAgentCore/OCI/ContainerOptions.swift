@@ -1,0 +1,81 @@
+import Base
+public import JSON
+public import Objects
+
+/// The settings that a pod requests for its containers with the annotations of `ContainerControl`.
+/// Each name starts with the pod's namespace, so that it cannot refer to a pod in another one.
+public struct ContainerOptions: Hashable, Sendable {
+  /// The name under which the node keeps the writable layer.
+  public var layerName: String?
+  /// The pod's index in its StatefulSet or Job, if it has a `layerName`.
+  public var replica: UInt32 = 0
+  /// The name by which other containers can join this one's namespaces.
+  public var sharedName: String?
+  /// The `sharedName` of the container that owns each joined namespace.
+  public var joined: [ContainerControl.Namespace: String] = [:]
+  /// Additional groups, by their names in the image.
+  var groupNames: [String] = []
+
+  public init() {}
+
+  init(of pod: JSONValue) throws(PodError) {
+    let metadata = CoreV1.Pod(value: pod).metadata
+    layerName = try Self.name(ContainerControl.keepFilesAnnotation, in: pod)
+    sharedName = try Self.name(ContainerControl.sharedNameAnnotation, in: pod)
+    for kind in ContainerControl.Namespace.allCases {
+      joined[kind] = try Self.name(kind.annotation, in: pod)
+    }
+    groupNames = (metadata.annotations[ContainerControl.groupsAnnotation] ?? "")
+      .split(byte: ",").map(String.init)
+    guard layerName != nil else { return }
+    let index =
+      metadata.labels["apps.kubernetes.io/pod-index"]
+      ?? metadata.labels["batch.kubernetes.io/job-completion-index"]
+    replica = index.flatMap { UInt32($0) } ?? 0
+  }
+
+  /// Returns the names of the layers that must be kept while the pod exists.
+  public static func layerNames(of pod: JSONValue) -> [String] {
+    [ContainerControl.keepFilesAnnotation, ContainerControl.reserveFilesAnnotation].compactMap {
+      try? name($0, in: pod)
+    }
+  }
+
+  private static func name(_ annotation: String, in pod: JSONValue) throws(PodError) -> String? {
+    let metadata = CoreV1.Pod(value: pod).metadata
+    guard let name = metadata.annotations[annotation] else { return nil }
+    let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
+    guard (1...63).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains) else {
+      throw .invalid(
+        field: "metadata.annotations[\(annotation)]",
+        expected: "1 to 63 lowercase letters, digits and hyphens")
+    }
+    return "\(metadata.namespaceOrDefault)_\(name)"
+  }
+}
+
+// MARK: - In a state file
+
+extension ContainerOptions {
+  var json: JSONValue {
+    var object = JSONObject()
+    object["layer"] = layerName.map(JSONValue.string)
+    object["replica"] = .whole(replica)
+    object["shared"] = sharedName.map(JSONValue.string)
+    object["groups"] = .strings(groupNames)
+    for kind in ContainerControl.Namespace.allCases {
+      object[kind.rawValue] = joined[kind].map(JSONValue.string)
+    }
+    return .object(object)
+  }
+
+  init(_ file: FileReader) throws(PodFileError) {
+    layerName = try file.optional("layer")?.string()
+    replica = try file["replica"].integer()
+    sharedName = try file.optional("shared")?.string()
+    groupNames = try file["groups"].strings()
+    for kind in ContainerControl.Namespace.allCases {
+      joined[kind] = try file.optional(kind.rawValue)?.string()
+    }
+  }
+}

@@ -1,0 +1,32 @@
+public import Objects
+
+extension Sandbox {
+  /// Replaces a namespace, and the files that belong to it, with those of another pod. A PID
+  /// namespace belongs to a container, so the caller sets it.
+  public mutating func join(_ kind: ContainerControl.Namespace, of owner: Sandbox)
+    throws(HostFailure)
+  {
+    let isHosts =
+      switch kind {
+      case .network: owner.network == nil
+      case .ipc: owner.ipc == nil
+      case .pid: owner.processes == .host
+      }
+    // Pod Security admission must see every use of the host's namespaces in the pod's spec.
+    guard !isHosts, users == nil, owner.users == nil else {
+      throw HostFailure(
+        "cannot join the \(kind.rawValue) namespace: it belongs to the host, "
+          + "or one of the pods has hostUsers: false")
+    }
+    var files: [String] = []
+    switch kind {
+    case .network:
+      (network, uts) = (owner.network, owner.uts)
+      files = ["/etc/hostname", "/etc/hosts", "/etc/resolv.conf"]
+    case .ipc: (ipc, files) = (owner.ipc, ["/dev/shm"])
+    case .pid: processes = .separate
+    }
+    mounts.removeAll { files.contains($0.target) }
+    mounts += owner.mounts.filter { files.contains($0.target) }
+  }
+}

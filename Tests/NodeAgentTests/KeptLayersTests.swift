@@ -1,0 +1,63 @@
+import Base
+import Linux
+import NodeAgentCore
+import Testing
+
+@testable import NodeAgent
+
+@Suite final class `Kept writable layers` {
+  private let layers = KeptLayers(
+    node: NodeDirectory("/tmp/keelson-layers-\(Machine.randomWord())"))
+
+  deinit { try? Mounts.removeTree(layers.node.path) }
+
+  private func pod(_ uid: String, in namespace: String = "shop") throws -> PodDirectory {
+    let pod = PodDirectory("\(layers.node.podsPath)/\(uid)")
+    let text = """
+      {"metadata": {"namespace": "\(namespace)", "annotations": {"keelson.dev/keep-files": "a"}}}
+      """
+    try pod.make()
+    try pod.write(DesiredPodFile(revision: 1, isGone: false, value: Bytes(text)))
+    try pod.write(DesiredPodState(generation: 1, containers: []))
+    return pod
+  }
+
+  private func claim(by pod: PodDirectory, replica: UInt32 = 0) throws -> String {
+    var options = ContainerOptions()
+    (options.layerName, options.replica) = ("shop_a", replica)
+    return try #require(try layers.claim(options, container: "web", of: pod))
+  }
+
+  private func sweep(times: Int) throws {
+    _ = try (0..<times).reduce([:]) { counts, _ in try layers.sweep(after: counts) }
+  }
+
+  @Test func `pass to the same replica only after their pod has ended`() throws {
+    let first = try pod("1")
+    let layer = try claim(by: first)
+    #expect(try claim(by: first) == layer)
+    #expect(try claim(by: pod("2")) != layer)
+    try Files.removeTree(first.path)
+    #expect(try claim(by: pod("3"), replica: 1) != layer)
+    #expect(try claim(by: pod("4")) == layer)
+  }
+
+  @Test func `are removed five minutes after the last pod of their namespace`() throws {
+    let (own, _) = (try pod("1"), try pod("2", in: "other"))
+    let layer = try claim(by: own)
+    try sweep(times: 10)
+    try Files.removeTree(own.path)
+    try sweep(times: 5)
+    #expect(Files.exists(layer))
+    try sweep(times: 6)
+    #expect(!Files.exists(layer))
+  }
+
+  @Test func `stay while a pod is unreadable`() throws {
+    let own = try pod("1")
+    let layer = try claim(by: own)
+    try Files.replace(own.path + "/desired", with: Bytes("damaged"))
+    #expect(throws: (any Error).self) { try self.sweep(times: 10) }
+    #expect(Files.exists(layer))
+  }
+}
