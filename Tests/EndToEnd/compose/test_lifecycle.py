@@ -132,6 +132,7 @@ class Lifecycle(ProjectCase):
               absent: {image: missing}
             """)
         self.assertRegex(self.refusal("up", "--wait", "sick"), "not healthy.*no disk")
+        self.assertEqual(json.loads(self.compose("ps", "--format=json").stdout)["Health"], "unhealthy")
         self.assertIn("manifest unknown", self.refusal("up", "--wait", "absent"))
 
     @lab.slow(10)
@@ -146,6 +147,15 @@ class Lifecycle(ProjectCase):
         self.compose("up", "-d")
         size = os.statvfs(lab.cluster.folder)
         self.assertEqual(self.shell("web", "stat -fc %b /a"), str(size.f_blocks))
+
+    def test_groups_are_added_by_name_and_by_number(self):
+        self.write("compose.yaml", """
+            services:
+              known: {image: busybox, user: "7:7", group_add: [root, 44], command: id -G}
+              unknown: {image: busybox, group_add: [absent]}
+            """)
+        self.assertCountEqual(self.compose("run", "--rm", "-T", "known", input="").stdout.split(), ["7", "0", "44"])
+        self.assertIn('no group "absent"', self.refusal("up", "-d", "unknown"))
 
     def test_a_device_needs_no_privileged_container(self):
         self.write("compose.yaml", """

@@ -192,7 +192,7 @@ class Projects(ProjectCase):
             self.assertIn("| here", up.stdout.readline())
             up.send_signal(signal.SIGINT)
             self.assertEqual(up.wait(), 130)
-        self.assertEqual(self.pod("ever"), "")
+        self.assertIn("exited (143)", self.compose("ps", "ever").stdout)
 
     def test_nothing_of_others_is_taken(self):
         self.write("compose.yaml", "services: {web: {image: nginx, ports: ['18081:80']}}")

@@ -19,6 +19,11 @@ extension ProjectClient {
   public func obstacles(to translation: Translation) async throws -> [Finding] {
     var findings = try await inventory().obstacles(to: translation) + bindFindings(translation)
     for service in translation.project.services {
+      if translation.node?.supportsContainerOptions != true {
+        findings += service.singleNodeFields.map {
+          $0.refusal("needs a node with Keelson 0.1.13 or later; select one with --node")
+        }
+      }
       guard let name = service.runtimeClass else { continue }
       if try await client.get(ObjectAddress("node.k8s.io/v1", "RuntimeClass", name: name).path)
         == nil

@@ -60,9 +60,7 @@ extension ProjectClient {
       tell("warning: \(service.field.warning(message))")
     }
     do {
-      // An interrupted run may have left the pod.
-      try await remove([pod.address])
-      try await apply(pod)
+      try await replace(pod)
     } catch let failure as APIFailure where failure.status == 403 {
       warn("\(failure)")
       return nil

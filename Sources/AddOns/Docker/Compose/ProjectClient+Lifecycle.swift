@@ -8,14 +8,51 @@ import Objects
 
 extension ProjectClient {
   /// Stops services before those that they depend on.
-  public func stop(_ workloads: [ServiceWorkload]) async throws {
+  public func stop(_ workloads: [ServiceWorkload], keepingFiles: Bool = true) async throws {
     for group in ServiceWorkload.inStartOrder(workloads.filter(\.isActive)).reversed() {
       try await concurrently(group) { workload in
+        var placeholder = keepingFiles ? workload.placeholder : .none
+        do {
+          if let placeholder { try await replace(placeholder) }
+          placeholder = .none
+        } catch let failure as APIFailure where failure.status == 403 {
+          // A quota may allow the pod only after the service's own have gone.
+        }
         let exited = try await hold(workload)
         try await client.perform(workload.stopping(after: exited))
         _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
+        if let placeholder { try await replace(placeholder) }
         tell("\(workload.name) stopped")
       }
+    }
+  }
+
+  /// Creates a helper pod. An interrupted command may have left one with the same name.
+  func replace(_ pod: JSONValue) async throws {
+    try await remove([pod.address])
+    try await apply(pod)
+  }
+
+  /// Restarts the services that restart with one that has started since `before` was read.
+  public func restartDependents(since before: [ServiceWorkload]) async throws {
+    let all = try await workloads()
+    for workload in ServiceWorkload.dependentsToRestart(before: before, after: all) {
+      guard workload.keepsFiles else {
+        tell("warning: \(workload.name) was not restarted, because it would lose its files")
+        continue
+      }
+      try await awaitDependencies(of: workload, among: all)
+      try await restart([workload])
+    }
+  }
+
+  private func awaitDependencies(of workload: ServiceWorkload, among all: [ServiceWorkload])
+    async throws
+  {
+    for other in all {
+      guard let condition = workload.dependencies[other.address.name], condition != .started
+      else { continue }
+      try await reach(Goal(condition, of: other), at: other.name)
     }
   }
 
@@ -23,11 +60,7 @@ extension ProjectClient {
   public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
       try await concurrently(group) { workload in
-        for other in all {
-          guard let condition = workload.dependencies[other.address.name], condition != .started
-          else { continue }
-          try await reach(Goal(condition, of: other), at: other.name)
-        }
+        try await awaitDependencies(of: workload, among: all)
         try await start(workload)
       }
     }
@@ -52,6 +85,7 @@ extension ProjectClient {
       try await client.perform(workload.starting)
     }
     try await reach(Goal(.started, of: workload), at: workload.name)
+    try await remove([workload.placeholderAddress])
   }
 
   /// Has the nodes stop the containers without restarting them, and returns their final states.

@@ -21,7 +21,7 @@ extension ProjectClient {
     let removed = try await workloads().filter { plan.removals.contains($0.address) }
     // An application shuts down before its database does.
     for group in ServiceWorkload.inStartOrder(removed).reversed() {
-      if graceSeconds != nil { try await stop(group) }
+      if graceSeconds != nil { try await stop(group, keepingFiles: false) }
       try await remove(group.map(\.address))
     }
     try await remove(plan.removals)

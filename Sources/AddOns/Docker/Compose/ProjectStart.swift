@@ -3,6 +3,7 @@ public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 import Objects
 
 /// One run of `compose up`. It keeps no state of its own, so a run that was cut short is repeated.
@@ -19,6 +20,8 @@ public struct ProjectStart: Sendable {
   private let inventory: Inventory
   private let workloads: [ServiceWorkload]
   private var untouched: [ServiceWorkload] = []
+  /// The workloads that are deleted only just before they are created again, to keep their files.
+  private var rerun: [ObjectAddress] = []
 
   public init(_ translation: Translation, by access: ProjectClient) async throws {
     self.access = access
@@ -48,11 +51,14 @@ public struct ProjectStart: Sendable {
       access.tell("warning: found orphan service \(first.name); remove it with --remove-orphans")
     }
     let stale = inventory.stale(for: translation, recreating: recreates)
-    try await access.remove(stale + (removesOrphans ? orphans : []))
+    let unchanged = Set(project.services.filter { filesName(of: $0) != nil }.map(\.objectName))
+    rerun = workloads.map(\.address).filter { stale.contains($0) && unchanged.contains($0.name) }
+    try await access.remove(stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
     for object in translation.supportingObjects { try await access.apply(object) }
     // Services may share a volume, so none starts before all volumes have their files.
     try await prepareVolumes()
     try await startInOrder()
+    try await access.restartDependents(since: workloads)
     if translation.hasUnlimitedVolumes { try await reportSizeLimits() }
     let names = project.services.map(\.objectName) + untouched.map(\.address.name)
     if awaitsHealth { try await access.awaitHealth(of: access.workloads(names)) }
@@ -162,9 +168,19 @@ public struct ProjectStart: Sendable {
       }
     }
     let existing = workloads.first { $0.address.name == service.objectName }
-    try await access.write(workload: translation.controllableWorkload(of: service), over: existing)
+    let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
+    try await access.remove(rerun.filter { $0.name == service.objectName })
+    try await access.write(
+      workload: translation.controllableWorkload(of: service, filesName: name), over: existing)
     if let existing { try await access.release(existing.containers, of: existing) }
     try await reach(.started, of: service)
+    if let existing { try await access.remove([existing.placeholderAddress]) }
+  }
+
+  /// Returns the name of the existing containers' files, unless the containers are recreated.
+  private func filesName(of service: Service) -> String? {
+    let existing = workloads.first { !recreates && $0.address.name == service.objectName }
+    return existing?.filesName(keptFor: translation.workload(of: service))
   }
 
   private func reach(_ condition: Dependency.Condition, of service: Service) async throws {

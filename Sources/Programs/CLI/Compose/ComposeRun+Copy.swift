@@ -31,7 +31,10 @@ extension ComposeRun {
         if [ -e "$entry" ] || [ -L "$entry" ]; then cp -a --remove-destination "$entry" "$target/"; fi
       done
     else
-      mv -f "${source%/.}" "$target"
+      # A file that is a mount point cannot be replaced, only overwritten.
+      mv -f "${source%/.}" "$target" 2> "$staging/error" ||
+        { [ -f "$source" ] && [ ! -L "$source" ] && [ ! -L "$target" ] && cat "$source" > "$target"; } ||
+        { cat "$staging/error" >&2; exit 1; }
     fi
     """#
 

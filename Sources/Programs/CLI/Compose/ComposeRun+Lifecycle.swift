@@ -26,13 +26,16 @@ extension ComposeRun {
       }
     }
     try await access.start(workloads, among: all)
+    try await access.restartDependents(since: all)
     if values.boolean("wait") { try await access.awaitHealth(of: workloads) }
   }
 
   func restart() async throws {
     let (access, workloads) = try await selection()
     try announceStop(of: workloads)
+    let before = try await access.workloads()
     try await access.restart(workloads)
+    try await access.restartDependents(since: before)
   }
 
   func kill() async throws {
@@ -64,11 +67,11 @@ extension ComposeRun {
       removed.map(\.address.name), withAnonymousVolumes: values.boolean("volumes"))
   }
 
-  /// Docker would keep the containers' own files, so the difference is stated each time.
+  /// Warns about the containers that lose their files, which they would keep in Docker.
   private func announceStop(of workloads: [ServiceWorkload]) throws {
     for workload in workloads { try workload.checkVolumes() }
-    if workloads.contains(where: \.isActive) {
-      complain("note: only the files in volumes and bind mounts are kept")
+    for workload in workloads where workload.isActive && !workload.keepsFiles {
+      complain("warning: \(workload.name) keeps only the files in volumes and bind mounts")
     }
   }
 

@@ -5,6 +5,7 @@ import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 
 extension ComposeRun {
   func list() async throws {
@@ -32,7 +33,7 @@ extension ComposeRun {
     let published = try await access.services()
     return try await access.workloads(services).flatMap { workload in
       (workload.containers + workload.stoppedContainers).map {
-        $0.listFields(of: workload, services: published)
+        $0.listFields(of: workload, services: published, at: Machine.wallTime())
       }
     }
   }

@@ -131,8 +131,8 @@ extension ComposeRun {
     return limit
   }
 
-  /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
-  /// service, removes the services and ends the program.
+  /// Follows the logs until all containers have ended. An interrupt stops the services, and the
+  /// exit of a decisive service removes them. Both end the program.
   private func attach(
     to services: [String], untilExitOf decisive: [String], by access: ProjectClient
   ) async throws {
@@ -146,7 +146,11 @@ extension ComposeRun {
     let code = try await following.value
     guard following.isCancelled || !decisive.isEmpty else { return }
     complain("stopping")
-    try await access.down(services)
+    if decisive.isEmpty {
+      try await access.stop(access.workloads(services))
+    } else {
+      try await access.down(services)
+    }
     Machine.exit(code.map { Int32(clamping: $0) } ?? Self.interruptedCode)
   }
 }

@@ -45,8 +45,15 @@ enum CanonicalSyntax {
     ),
   ]
 
-  static func service(_ field: Field) -> Field {
-    conversions.reduce(field) { service, rule in
+  static func service(_ service: Service) -> Field {
+    var field = service.field
+    for implied in service.namespaces.dependencies
+    where implied.field.json.string == "service:\(implied.service)" {
+      var all = field["depends_on"] ?? field.with([:])
+      all[implied.service] = all[implied.service] ?? field.with(["restart": true])
+      field["depends_on"] = all
+    }
+    return conversions.reduce(field) { service, rule in
       rule.paths.split(byte: " ").reduce(service) {
         apply(rule.convert, to: $0, at: $1.split(byte: ".")[...])
       }

@@ -7,6 +7,8 @@ public struct Dependency: Sendable {
   public var isRequired = true
   /// A link may give the other service a further name.
   var alias: String?
+  /// Whether a command that restarts or replaces the other service restarts this one too.
+  var restarts = false
 
   public enum Condition: String, Sendable {
     case started = "service_started"
@@ -27,6 +29,7 @@ public struct Dependency: Sendable {
         dependency.condition = condition
       }
       dependency.isRequired = try entry["required"]?.boolean() ?? true
+      dependency.restarts = try entry["restart"]?.boolean() ?? false
       all.append(dependency)
     }
     for entry in try service["links"]?.list() ?? [] {

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import KubeClientCore
+import Objects
 
 /// The keys of a service that map straight to fields of its pod, and concern no other object.
 struct PodSettings {
@@ -11,10 +12,10 @@ struct PodSettings {
   private(set) var hosts: [(name: String, address: String)] = []
   private(set) var findings: [Finding] = []
 
-  init(_ service: Field) throws(Finding) {
+  init(_ service: Field, hostNamespaces: Set<SharedNamespaces.Kind>) throws(Finding) {
     try readProcess(service)
     try readResources(service)
-    try readNamespaces(service)
+    try readNamespaces(service, ofHost: hostNamespaces)
     try readNames(service)
     try readSecurity(service)
   }
@@ -54,17 +55,12 @@ struct PodSettings {
     container["resources"] = .filled(["limits": .object(limits), "requests": .object(requests)])
   }
 
-  private mutating func readNamespaces(_ service: Field) throws(Finding) {
-    for (key, flag) in [("network_mode", "hostNetwork"), ("pid", "hostPID"), ("ipc", "hostIPC")] {
-      guard let field = service[key] else { continue }
-      switch try field.text() {
-      case "host": pod[flag] = true
-      case "", "bridge", "default", "none", "private", "shareable": break
-      case let other:
-        findings.append(
-          field.unsupported("cannot use \"\(other)\" because each service runs in a separate pod"))
-      }
-    }
+  private mutating func readNamespaces(_ service: Field, ofHost: Set<SharedNamespaces.Kind>)
+    throws(Finding)
+  {
+    if ofHost.contains(.network) { pod["hostNetwork"] = true }
+    if ofHost.contains(.pid) { pod["hostPID"] = true }
+    if ofHost.contains(.ipc) { pod["hostIPC"] = true }
     // The sandbox's first process then reaps orphans, and the command is no longer process 1.
     if try service["init"]?.boolean() == true, pod["hostPID"] != true {
       pod["shareProcessNamespace"] = true
@@ -125,11 +121,11 @@ struct PodSettings {
       }
     }
     container["securityContext"] = .filled(.object(context))
-    let groups = try service["group_add"]?.list().map { group throws(Finding) in
-      JSONValue.whole(try group.integer())
-    }
+    let groups = try service["group_add"]?.texts() ?? []
+    let names = groups.filter { Int($0) == nil }.joined(separator: ",")
+    if !names.isEmpty { annotations[ContainerControl.groupsAnnotation] = names }
     pod["securityContext"] = .filled([
-      "supplementalGroups": .array(groups ?? []),
+      "supplementalGroups": .array(groups.compactMap { Int($0) }.map { .whole($0) }),
       "sysctls": .namedValues(try service["sysctls"]?.dictionary() ?? [:]),
     ])
   }

@@ -7,6 +7,10 @@ extension Project {
     var all = Vocabulary.project.findings(in: document)
     all += ["volumes", "networks", "secrets", "configs"].flatMap(nameCollisions)
     for network in document["networks"]?.members ?? [] {
+      if let ipam = network["ipam"] {
+        all.append(
+          ipam.warning("a subnet is used only for static addresses, which the host cannot reach"))
+      }
       guard let driver = network["driver"], driver.json != "bridge", driver.json != "overlay"
       else { continue }
       all.append(driver.warning("has no effect: all pods use the cluster network"))
@@ -23,7 +27,12 @@ extension Project {
     let keys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"]
     var all: [Finding] = []
     var taken: [Port] = []
+    var addresses: Set<IPAddress> = []
     for service in services {
+      for (field, address) in service.addresses?.own ?? [] where service.replicas > 0 {
+        guard service.replicas > 1 || !addresses.insert(address).inserted else { continue }
+        all.append(field.refusal("\(address) is used by more than one service or replica"))
+      }
       let fields = keys.compactMap { service.field["deploy"]?[$0] }
       all += fields.filter { $0.json != "replicated" }.map {
         $0.warning("has no effect: only `keelson stack deploy` uses this key")
@@ -50,6 +59,7 @@ extension Project {
         field["build"]?.warning(
           "--dry-run does not build images; set the image in the generated manifest"),
         field["depends_on"]?.warning("the generated manifests do not enforce the startup order"),
+        service.singleNodeFields.first?.warning("run all pods of the manifests on the same node"),
         hasGateway
           ? field["extra_hosts"]?.warning(
             "host-gateway entries are omitted from the generated manifests") : nil,

@@ -44,7 +44,13 @@ public struct Project: Sendable {
     var file = document
     if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
     file["services"] = document.with(
-      content: .mapping(services.map { CanonicalSyntax.service($0.field) }))
+      content: .mapping(services.map(CanonicalSyntax.service)))
+    for section in ["networks", "volumes", "secrets", "configs"] {
+      guard let declared = file[section] else { continue }
+      let used = Set(services.flatMap { $0.references(to: section) })
+      let members = declared.members.filter { used.contains($0.name) }
+      file[section] = members.isEmpty ? nil : declared.with(content: .mapping(members))
+    }
     return Variables.escaping(file).json
   }
 

@@ -24,6 +24,8 @@ public struct Service: Sendable {
   let command: [String]?
   let environment: [String: String]
   let settings: PodSettings
+  let namespaces: SharedNamespaces
+  var addresses: StaticAddresses?
   public var runtimeClass: String? { settings.pod["runtimeClassName"]?.string }
   /// The image's settings, or nil if they are not known or not applied.
   var imageReport: ImageReport?
@@ -56,6 +58,11 @@ public struct Service: Sendable {
   public var original: String? { field[Self.oneOffKey]?.json.string }
   public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
 
+  /// The keys that work only if all services run on one node.
+  public var singleNodeFields: [Field] {
+    namespaces.dependencies.map(\.field) + (addresses?.own.map(\.field) ?? [])
+  }
+
   /// A failed run is repeated this often, or without end if this is nil.
   var retries: Int? {
     switch restart {
@@ -76,17 +83,28 @@ public struct Service: Sendable {
     replicas = try (field["scale"] ?? field["deploy"]?["replicas"])?.integer(in: 0...10_000) ?? 1
     restart = try Self.restart(of: field)
     ports = try field["ports"]?.list().map(Port.init).distinct(by: \.self) ?? []
-    dependencies = try Dependency.all(of: field)
+    namespaces = try SharedNamespaces(of: field, in: document)
+    dependencies = try Dependency.all(of: field) + namespaces.dependencies
     healthCheck = try HealthCheck(of: field)
     entrypoint = try field["entrypoint"]?.words()
     command = try field["command"]?.words()
     environment = try field["environment"]?.dictionary() ?? [:]
-    settings = try PodSettings(field)
-    findings = settings.findings
+    settings = try PodSettings(field, hostNamespaces: namespaces.ofHost)
+    findings = settings.findings + namespaces.findings
     try readNetworks(in: document)
     if original != nil { aliases = [] }
     try readMounts(in: document)
     try readLabels()
+  }
+
+  /// Returns the entries of a top-level section, such as `volumes`, that the service uses.
+  func references(to section: String) -> [String] {
+    guard section != "networks" else {
+      return field[section]?.members.map(\.name)
+        ?? (field["network_mode"] == nil ? ["default"] : [])
+    }
+    let entries = [field[section], field["build"]?[section]].flatMap { $0?.json.array ?? [] }
+    return entries.compactMap { $0["source"]?.string ?? $0.string }
   }
 
   private static func restart(of service: Field) throws(Finding) -> Restart? {
@@ -120,10 +138,18 @@ public struct Service: Sendable {
       networks.append(network)
       aliases += try entry["aliases"]?.texts() ?? []
     }
-    guard let mode = try field["network_mode"]?.text(), ["host", "none"].contains(mode) else {
+    guard let mode = try field["network_mode"]?.text(), !["", "bridge", "default"].contains(mode)
+    else {
+      addresses = StaticAddresses(of: field, on: networks.map(\.name), in: document)
+      findings += addresses?.findings ?? []
       return
     }
-    if mode == "none" { networks = [] }
+    // A container that joins another one's network must never use its own pod's, as for a VPN.
+    if !namespaces.ofHost.contains(.network) { networks = [] }
+    for sysctl in field["sysctls"]?.members ?? []
+    where namespaces.owners[.network] != nil && sysctl.name.hasPrefix(bytes: "net.") {
+      findings.append(sysctl.unsupported("set it on the service that owns the network namespace"))
+    }
     if let written = field["ports"], !ports.isEmpty {
       findings.append(written.warning("has no effect with `network_mode: \(mode)`"))
       ports = []

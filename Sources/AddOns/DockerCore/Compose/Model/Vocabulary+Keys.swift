@@ -41,9 +41,7 @@ extension Vocabulary {
       "healthcheck": Vocabulary(
         honoured: "test interval timeout retries start_period start_interval disable"),
       "depends_on": each(
-        Vocabulary(
-          honoured: "condition required",
-          ignored: ["restart": "only services that have changed are restarted"])),
+        Vocabulary(honoured: "condition required restart")),
     ])
 
   private static let devices = "list the device files under `devices`"
@@ -91,17 +89,14 @@ extension Vocabulary {
     isListed: true)
 
   private static let attachment = Vocabulary(
-    honoured: "aliases",
+    honoured: "aliases ipv4_address ipv6_address",
     ignored: ["driver_opts gw_priority interface_name mac_address priority": oneNetwork],
-    refused: [
-      "ipv4_address ipv6_address link_local_ips":
-        "use the service name instead of a static IP address"
-    ])
+    refused: ["link_local_ips": "use `ipv4_address` or `ipv6_address`"])
 
   private static let network = Vocabulary(
-    honoured: "name internal attachable driver",
+    honoured: "name internal attachable driver ipam",
     ignored: [
-      "driver_opts enable_ipv4 enable_ipv6 ipam": oneNetwork,
+      "driver_opts enable_ipv4 enable_ipv6": oneNetwork,
       "labels": "networks cannot have labels",
       "external": "use the hostname SERVICE.PROJECT for a service in another project",
     ])

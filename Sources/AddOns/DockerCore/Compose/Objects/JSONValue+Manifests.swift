@@ -1,4 +1,5 @@
 public import JSON
+import KubeClientCore
 
 // An absent value is written as null, and `filled` leaves it out.
 extension JSONValue {
@@ -23,4 +24,23 @@ extension JSONValue {
     let members = (object.object?.members ?? []) + more.members
     return .object(JSONObject(members.filter { !empty.contains($0.value) }))
   }
+}
+
+extension JSONValue {
+  /// Returns a copy of a service's pod spec that exits at once. It has the service's settings, so
+  /// that admission treats both alike, but none of its mounts, ports or resource requests.
+  func helperPodSpec(container changes: JSONValue) -> JSONValue {
+    let container = (at("containers")[0] ?? [:]).merging([
+      "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
+      "readinessProbe": .null, "env": .null,
+      "resources": ["requests": ["cpu": "0", "memory": "0"]],
+    ])
+    return merging([
+      "containers": [container.merging(changes)], "volumes": .null, "restartPolicy": "Never",
+      "terminationGracePeriodSeconds": 1,
+    ])
+  }
+
+  /// The object name of the service that this object is removed with.
+  var owningService: String? { label(Mark.service) ?? label(Mark.placeholder) }
 }

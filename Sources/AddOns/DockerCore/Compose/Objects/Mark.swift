@@ -17,6 +17,10 @@ public enum Mark {
   static let healthSeconds = "compose.keelson.dev/health-seconds"
   /// The annotation of a workload with its required dependencies, as a JSON object.
   static let dependencies = "compose.keelson.dev/depends-on"
+  /// The annotation of a workload with the services that it restarts with, separated by spaces.
+  static let restartsWith = "compose.keelson.dev/restarts-with"
+  /// The label of the pod that keeps a stopped service's files. It names the service.
+  static let placeholder = "compose.keelson.dev/placeholder"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
   static let restarts = "compose.keelson.dev/restarts"
   /// The annotation of a stopped workload, with its replica count and exit codes.

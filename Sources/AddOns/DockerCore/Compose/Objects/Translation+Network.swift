@@ -1,5 +1,6 @@
 public import JSON
 import KubeClientCore
+import Objects
 
 extension Translation {
   /// Returns a Service for the service's name and for each alias. They are headless, so that a
@@ -8,9 +9,13 @@ extension Translation {
     let aliases = project.hostNames(of: service).filter {
       project.owner(ofHostName: $0)?.name == service.name
     }
+    var selector = labels(of: service)
+    if let owner = service.namespaces.owners[.network] {
+      selector[Mark.service] = ObjectName.label(owner)
+    }
     let spec: JSONValue = [
       "clusterIP": "None", "publishNotReadyAddresses": true,
-      "selector": .dictionary(labels(of: service)),
+      "selector": .dictionary(selector),
     ]
     return ([service.objectName] + aliases.compactMap(ObjectName.service)).distinct(by: \.self).map
     {

@@ -8,6 +8,8 @@ extension Translation {
     var labels = labels(of: service)
     for network in service.networks { labels[Mark.network(network.name)] = "" }
     var annotations = service.labels.merging(service.settings.annotations) { $1 }
+    annotations.merge(service.namespaces.annotations(of: service.objectName)) { $1 }
+    annotations.merge(service.addresses?.annotations ?? [:]) { $1 }
     let contents = service.files.compactMap { files[$0.object].map(Base64.encode) }
     if !contents.isEmpty {
       annotations[Mark.files] = ObjectName.digest(contents.joined(separator: " "))
@@ -58,9 +60,9 @@ extension Translation {
     return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
   }
 
-  /// Returns the workload with the settings that `compose exec` and `run` need. They are not part
+  /// Returns the workload with the settings that `exec`, `run` and `stop` need. They are not part
   /// of its version, so that they do not replace the containers of an earlier release.
-  public func controllableWorkload(of service: Service) -> JSONValue {
+  public func controllableWorkload(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
     var variables = [ContainerControl.anyUserVariable: "1"]
@@ -69,7 +71,12 @@ extension Translation {
       "env": .array(container.at("env").elements + JSONValue.namedValues(variables).elements),
       "stdinOnce": .flag(service.awaitsAttach),
     ])
-    return workload.merging(["spec": ["template": ["spec": ["containers": [changed]]]]])
+    var template: JSONValue = ["spec": ["containers": [changed]]]
+    if node?.supportsContainerOptions == true {
+      let annotations: JSONValue = [ContainerControl.keepFilesAnnotation: .string(filesName)]
+      template = template.merging(["metadata": ["annotations": annotations]])
+    }
+    return workload.merging(["spec": ["template": template]])
   }
 
   private func environment(of service: Service) -> JSONValue {
@@ -111,7 +118,7 @@ extension Translation {
 
   private func hostAliases(of service: Service) -> JSONValue {
     var names: [String: [String]] = [:]
-    for host in service.settings.hosts {
+    for host in service.settings.hosts + (service.addresses?.hosts ?? []) {
       let address = host.address == "host-gateway" ? node?.address : host.address
       if let address { names[address, default: []].append(host.name) }
     }

@@ -75,6 +75,8 @@ public struct Translation: Sendable {
     ).text()
     annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.deadlineSeconds) }
     annotations[Mark.restarts] = service.restart == .always ? "true" : nil
+    let causes = service.dependencies.filter(\.restarts).map { ObjectName.label($0.service) }
+    if !causes.isEmpty { annotations[Mark.restartsWith] = causes.joined(separator: " ") }
     annotations[Mark.oneOff] = service.original
     return annotations
   }

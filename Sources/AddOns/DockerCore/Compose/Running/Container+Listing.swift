@@ -1,4 +1,4 @@
-import Base
+public import Base
 public import JSON
 import KubeClientCore
 
@@ -43,6 +43,13 @@ extension Container {
     }
   }
 
+  private func health(in workload: ServiceWorkload, at now: WallTime) -> String {
+    guard isRunning, spec["readinessProbe"] != nil else { return "" }
+    if state == .running(isReady: true) { return "healthy" }
+    let age = Duration.milliseconds(now.milliseconds - (startTime ?? now).milliseconds)
+    return age < Goal(.healthy, of: workload).failureLimit?.time ?? .zero ? "starting" : "unhealthy"
+  }
+
   private var image: String { spec["image"]?.string?.cut(at: "@").head ?? "" }
 
   public static let listColumns: Listing.Columns = [
@@ -51,11 +58,10 @@ extension Container {
   ]
 
   /// Returns the fields of `compose ps`, with the names that Docker Compose uses.
-  public func listFields(of workload: ServiceWorkload, services: [JSONValue]) -> JSONValue {
+  public func listFields(of workload: ServiceWorkload, services: [JSONValue], at now: WallTime)
+    -> JSONValue
+  {
     let ports = ports(services)
-    let health =
-      !isRunning || spec["readinessProbe"] == nil
-      ? "" : state == .running(isReady: true) ? "healthy" : "starting"
     let publishers: [JSONValue] = ports.map {
       [
         "URL": .string($0.address), "TargetPort": .whole($0.target),
@@ -67,7 +73,7 @@ extension Container {
       "Service": .string(workload.name),
       "Project": .text(workload.object.annotation(Mark.projectName) ?? workload.address.namespace),
       "Image": .string(image), "State": .string(stateName), "Status": .string(statusText),
-      "Health": .string(health),
+      "Health": .string(health(in: workload, at: now)),
       "ExitCode": .whole(exitCode ?? 0), "Restarts": .whole(restarts),
       "Publishers": .array(publishers),
       "Ports": .string(ports.map(\.description).joined(separator: ", ")),

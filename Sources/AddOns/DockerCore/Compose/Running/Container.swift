@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import KubeClientCore
 import Objects
@@ -20,6 +21,7 @@ public struct Container: Hashable, Sendable {
   let imageID: String
   let spec: JSONValue
   let hostAddress: String
+  let startTime: WallTime?
 
   public enum State: Hashable, Sendable {
     case waiting(reason: String)
@@ -50,6 +52,7 @@ public struct Container: Hashable, Sendable {
       own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""
     )
     spec = object["spec"]?["containers"]?[0] ?? [:]
+    startTime = own.at("state", "running", "startedAt").string.flatMap(WallTime.init(rfc3339:))
     hostAddress = status["hostIP"]?.string ?? ""
   }
 
@@ -65,7 +68,9 @@ public struct Container: Hashable, Sendable {
     let unscheduled = status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }
     let cause = now?["waiting"] ?? unscheduled ?? [:]
     let reason = explanation(cause)
-    let isHopeless = hopeless.contains(cause["reason"]?.string ?? "")
+    let isHopeless =
+      hopeless.contains(cause["reason"]?.string ?? "")
+      || reason.contains(bytes: "the private subnet")
     return isHopeless ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 

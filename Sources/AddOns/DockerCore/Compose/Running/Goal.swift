@@ -62,6 +62,7 @@ public struct Goal: Sendable {
     let own = containers.filter {
       $0.service == service && $0.version == workload.label(Mark.version) && !$0.isLeaving
     }
+    if replicas == 0 { return .reached("scaled to 0") }
     let met = own.filter(meets)
     if met.count >= replicas {
       let exited = condition == .healthy ? met.count(where: \.isFinished) : 0

@@ -46,24 +46,15 @@ public struct ImageVolumes: Sendable {
     return services.distinct(by: \.image)
   }
 
-  /// Returns the pod that inspects the service's image. It has the service's settings, so that
-  /// admission treats both alike, but none of its mounts, ports or resource requests.
+  /// Returns the pod that inspects the service's image.
   public func inspectionPod(for service: Service, pulls: Bool = false) -> JSONValue {
-    let spec = translation.podTemplate(of: service).at("spec")
-    let container = (spec.at("containers")[0] ?? [:]).merging([
-      "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
-      "readinessProbe": .null,
-      "env": [["name": .string(ContainerControl.inspectVariable), "value": "2"]],
-      "resources": ["requests": ["cpu": "0", "memory": "0"]],
+    let container = JSONValue.filled([
+      "env": .namedValues([ContainerControl.inspectVariable: "2"]),
+      "imagePullPolicy": pulls ? "Always" : .null,
     ])
-    let changes: JSONValue = [
-      "containers": [container.merging(pulls ? ["imagePullPolicy": "Always"] : [:])],
-      "volumes": .null, "restartPolicy": "Never",
-      "terminationGracePeriodSeconds": 1,
-    ]
     return translation.object(
       "v1", "Pod", named: "\(service.objectName)-inspect", labels: translation.projectLabels,
-      ["spec": spec.merging(changes)])
+      ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
   /// Adds the mounts to the services. `inspected` has the reports by image.

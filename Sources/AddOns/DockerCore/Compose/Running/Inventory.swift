@@ -78,7 +78,9 @@ public struct Inventory: Sendable {
     let containers = Dictionary(grouping: pods, by: \.service)
     let wanted = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
     return owned { address, found in
-      guard let service = found.label(Mark.service) else { return address.kind == "Pod" }
+      guard let service = found.label(Mark.service) else {
+        return address.kind == "Pod" && found.owningService == nil
+      }
       guard services.contains(service) else { return false }
       guard let new = wanted[address] else { return true }
       guard Self.workloadKinds.contains(address.kind) else { return false }
@@ -107,7 +109,7 @@ public struct Inventory: Sendable {
   /// Returns the objects of services that the files no longer have.
   public func orphans(of project: Project) -> [ObjectAddress] {
     let known = (project.document["services"]?.members ?? []).map { ObjectName.label($0.name) }
-    return owned { _, found in found.label(Mark.service).map { !known.contains($0) } ?? false }
+    return owned { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
   /// Returns the service's mounts whose volumes have yet to be offered the image's files.

@@ -16,7 +16,7 @@ public struct RemovalPlan: Sendable {
       others.flatMap { $0.object.at("spec", "template").mountedObjects(in: inventory.project) })
     removals = inventory.owned { address, found in
       let owner = withAnonymousVolumes && !used.contains(address) ? found.anonymousVolumeOwner : nil
-      return services.contains(found.label(Mark.service) ?? owner ?? "")
+      return services.contains(found.owningService ?? owner ?? "")
     }
   }
 
@@ -50,7 +50,7 @@ public struct RemovalPlan: Sendable {
     let used = Set(
       (templates + Array(otherPods.values)).flatMap { $0.mountedObjects(in: inventory.project) })
     let selected = inventory.owned { address, found in
-      if let service = found.label(Mark.service) ?? found.anonymousVolumeOwner {
+      if let service = found.owningService ?? found.anonymousVolumeOwner {
         return labels?.contains(service) ?? true
       }
       if address == BuiltImages.address(in: inventory.project) { return orphans.isEmpty }

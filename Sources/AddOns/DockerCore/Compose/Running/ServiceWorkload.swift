@@ -4,7 +4,7 @@ public import KubeClientCore
 import Objects
 
 /// The existing Deployment, StatefulSet or Job of a service, with its containers. A stopped service
-/// has no pods, so that it holds no ports and stays stopped after a reboot.
+/// has no replicas, so that it holds no ports and stays stopped after a reboot.
 public struct ServiceWorkload: Sendable {
   public let address: ObjectAddress
   /// The containers of the existing pods, by name.
@@ -111,6 +111,7 @@ public struct ServiceWorkload: Sendable {
     else { return nil }
     var annotations = wanted.at("metadata", "annotations").object ?? JSONObject()
     annotations[Mark.stopped] = JSONValue.null
+    annotations[Mark.restartsWith] = annotations[Mark.restartsWith] ?? JSONValue.null
     return .patch(
       address,
       [
@@ -125,6 +126,26 @@ public struct ServiceWorkload: Sendable {
       return nil
     }
     return .patch(address, ["metadata": ["annotations": [Mark.outdated: "true"]]])
+  }
+
+  /// Returns the workloads that must restart, because a command has restarted or replaced one of
+  /// their dependencies but not them.
+  public static func dependentsToRestart(before: [Self], after: [Self]) -> [Self] {
+    func runs(_ workload: Self) -> [String] {
+      workload.containers.filter { $0.isRunning && !$0.isLeaving }.map {
+        "\($0.pod) \($0.restarts)"
+      }
+    }
+    let earlier = Set(before.flatMap(runs))
+    var restarted: Set<Substring> = []
+    return Array(inStartOrder(after).joined()).filter { workload in
+      guard !workload.isOneOff, !runs(workload).isEmpty else { return false }
+      let isNew = earlier.isDisjoint(with: runs(workload))
+      let causes = workload.object.annotation(Mark.restartsWith)?.split(byte: " ") ?? []
+      guard isNew || !restarted.isDisjoint(with: causes) else { return false }
+      restarted.insert(workload.address.name[...])
+      return !isNew
+    }
   }
 
   /// Groups the workloads so that each depends only on those of earlier groups.

@@ -26,6 +26,9 @@ public struct Stack: Sendable {
     findings = project.findings
     for service in project.services {
       findings += try DeploySettings(service).findings
+      findings += service.singleNodeFields.map {
+        $0.unsupported("the services of a stack can run on different nodes; use `keelson compose`")
+      }
       var spec = ServiceSpec(stack: name, key: service.name, settings: service.field.json)
       for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
       findings += Self.ignoredKeys.compactMap {

@@ -1,0 +1,61 @@
+import Base
+import JSON
+import Objects
+
+/// The Linux namespaces that a service shares with the host or with other services.
+struct SharedNamespaces {
+  typealias Kind = ContainerControl.Namespace
+
+  private(set) var ofHost: Set<Kind> = []
+  /// The service that owns each joined namespace.
+  private(set) var owners: [Kind: String] = [:]
+  /// Whether another service joins a namespace of this one.
+  private(set) var isJoined = false
+  private(set) var dependencies: [Dependency] = []
+  private(set) var findings: [Finding] = []
+
+  private static let ownModes = ["", "bridge", "default", "none", "private", "shareable"]
+
+  init(of service: Field, in document: Field) throws(Finding) {
+    let services = document["services"]?.members ?? []
+    func target(of field: Field?) -> Field? {
+      field?.json.string.flatMap { mode in services.first { Self.refers(mode, to: $0) } }
+    }
+    for kind in Kind.allCases {
+      let modes = services.compactMap { $0[kind.key]?.json.string }
+      isJoined = isJoined || modes.contains { Self.refers($0, to: service) }
+      guard let field = service[kind.key], !Self.ownModes.contains(try field.text()) else {
+        continue
+      }
+      // `Project` reports a cycle.
+      let chain = Array(sequence(first: service) { target(of: $0[kind.key]) }.prefix(32))
+      if chain.count > 1 {
+        dependencies.append(Dependency(service: chain[1].name, field: field, restarts: true))
+      }
+      if chain.last?[kind.key]?.json == "host" {
+        ofHost.insert(kind)
+      } else if chain.count > 1 {
+        owners[kind] = chain.last?.name
+      } else {
+        findings.append(
+          field.unsupported("\(try field.text()) is not a service or container of this project"))
+      }
+    }
+  }
+
+  private static func refers(_ mode: String, to service: Field) -> Bool {
+    mode == "service:\(service.name)"
+      || mode == "container:\(service["container_name"]?.json.string ?? service.name)"
+  }
+
+  func annotations(of service: String) -> [String: String] {
+    var annotations = isJoined ? [ContainerControl.sharedNameAnnotation: service] : [:]
+    for (kind, owner) in owners { annotations[kind.annotation] = ObjectName.label(owner) }
+    return annotations
+  }
+}
+
+extension ContainerControl.Namespace {
+  /// The key in a Compose service.
+  var key: String { self == .network ? "network_mode" : rawValue }
+}

@@ -1,0 +1,46 @@
+public import JSON
+public import KubeClientCore
+import Objects
+
+/// The files that containers write outside of volumes. The node keeps them under a random name
+/// while any pod refers to that name.
+extension ServiceWorkload {
+  private var filesName: String? {
+    object.at("spec", "template").annotation(ContainerControl.keepFilesAnnotation)
+  }
+
+  /// Whether the containers keep their files when they restart.
+  public var keepsFiles: Bool {
+    filesName != nil
+      && containers.allSatisfy { $0.spec.at("resources", "limits", "ephemeral-storage").isNull }
+  }
+
+  /// Returns the name of the files, or nil if Docker would recreate the containers for `wanted`.
+  public func filesName(keptFor wanted: JSONValue) -> String? {
+    update(to: wanted) != nil && object.annotation(Mark.outdated) == nil ? filesName : nil
+  }
+
+  /// The address of a completed pod that refers to the files while the service is stopped.
+  public var placeholderAddress: ObjectAddress {
+    ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
+  }
+
+  /// That pod, if there are files to keep.
+  public var placeholder: JSONValue? {
+    guard let filesName else { return .none }
+    let labels = [Mark.project: object.namespace, Mark.placeholder: address.name]
+    // The pod must stay on the node, even if that is cordoned or unreachable.
+    let placement: JSONValue = [
+      "nodeName": object.at("spec", "template", "spec", "nodeSelector", "kubernetes.io/hostname"),
+      "tolerations": [["operator": "Exists"]],
+    ]
+    return placeholderAddress.object([
+      "metadata": [
+        "labels": .dictionary(labels),
+        "annotations": [ContainerControl.reserveFilesAnnotation: .string(filesName)],
+      ],
+      "spec": object.at("spec", "template", "spec")
+        .helperPodSpec(container: ["imagePullPolicy": "IfNotPresent"]).merging(placement),
+    ])
+  }
+}

@@ -1,0 +1,71 @@
+"""Files outside of volumes. Docker keeps them until it removes or recreates the container."""
+
+import lab
+from compose_rig import ProjectCase, objects
+
+COUNTERS = """
+    x-all: &all
+      image: busybox
+      init: true
+      command: sh -c 'echo >> /starts; until rm /crash 2> /dev/null; do sleep 0.1; done; exit 1'
+    services:
+      job: *all
+      server: {<<: *all, restart: always}
+    """
+
+
+class ContainerFiles(ProjectCase):
+    def await_starts(self, step, **expected):
+        def starts():
+            return {name: self.compose("exec", "-T", name, "cat", "/starts", input="", check=False).stdout.count("\n")
+                    for name in expected}
+        lab.until(lambda: starts() == expected, lambda: (step, starts(), self.compose("ps").stdout))
+
+    def steps(self, *steps):
+        for step, count in steps:
+            for command in step.split(";"):
+                self.assertNotIn("warning", self.compose(*command.split()).stderr)
+            self.await_starts(step, job=count, server=count)
+
+    def test_files_stay_until_the_container_is_recreated(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1), ("restart", 2), ("stop; start", 3), ("kill; up -d", 4),
+                   ("up -d --force-recreate", 1), ("stop; rm -f; up -d", 1))
+        self.assertEqual(len(objects("shop", "pods")), 2)
+        self.write("compose.yaml", COUNTERS.replace("0.1", "0.2"))
+        self.steps(("stop; up -d", 1))
+        self.compose("stop")
+
+    @lab.slow(40)
+    def test_files_stay_through_a_crash_and_a_reboot(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.shell("server", "rm /etc/group; touch /crash")
+        self.await_starts("crash", server=2)
+        lab.cluster.down()
+        lab.cluster.up()
+        self.await_starts("reboot", server=3)
+        self.compose("start")
+        self.await_starts("start", job=2, server=3)
+        self.compose("exec", "-T", "server", "test", "!", "-e", "/etc/group", input="")
+
+    @lab.slow(450)
+    def test_the_node_removes_only_the_files_of_removed_containers(self):
+        def layers():
+            return len(list(lab.cluster.folder.glob("nodes/*/container-files/*")))
+
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.compose("stop")
+        self.compose("run", "--rm", "-T", "job", "true", input="")
+        self.assertEqual(layers(), 3)
+        lab.until(lambda: layers() < 3, "the removal of a layer", seconds=480)
+        self.steps(("start", 2))
+
+    def test_cp_overwrites_a_mounted_file(self):
+        self.write("compose.yaml", "services: {web: {image: nginx, volumes: ['./old:/file']}}")
+        self.write("old", "old")
+        self.write("new", "new")
+        self.compose("up", "-d")
+        self.compose("cp", "new", "web:/file")
+        self.assertEqual((self.folder / "old").read_text(), "new")

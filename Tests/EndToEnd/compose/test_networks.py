@@ -1,0 +1,73 @@
+"""Static addresses and shared namespaces, as Docker Compose's reference describes them."""
+
+import lab
+from compose_rig import ProjectCase, page
+
+STATIC = """
+    x-box: &box {image: busybox, init: true, command: sleep 600}
+    services:
+      client: {<<: *box, networks: [back]}
+      web:
+        <<: *box
+        command: sh -c 'echo $COMPOSE_PROJECT_NAME > /index.html; httpd -p [fd00:1::2]:81; httpd -fp 172.28.0.2:80'
+        depends_on: [client]
+        networks: {back: {ipv4_address: 172.28.0.2, ipv6_address: "fd00:1::2"}}
+      outsider: *box
+    networks:
+      back: {ipam: {config: [{subnet: 172.28.0.0/29}, {subnet: "fd00:1::/64"}]}}
+    """
+SHARED = """
+    x-box: &box {image: busybox, init: true, command: sleep 600}
+    services:
+      vpn: {<<: *box, container_name: tunnel, ports: ["18085:80"], command: sleep 777}
+      web: {image: nginx, network_mode: "service:vpn", restart: always}
+      tool: {<<: *box, network_mode: "service:web", pid: "container:tunnel", ipc: "service:vpn"}
+    """
+
+
+class Networks(ProjectCase):
+    def fetch(self, service, host):
+        return lab.until(lambda: self.shell(service, f"timeout 2 wget -qO- http://{host}/ || true"), host)
+
+    def test_static_addresses_belong_to_one_network_of_one_project(self):
+        self.write("compose.yaml", STATIC)
+        self.addCleanup(self.compose, "-p", "twin", "down")
+        self.compose("-p", "twin", "up", "-d", "web")
+        for flags in [], ["--force-recreate", "--no-deps", "web"]:
+            self.compose("up", "-d", *flags)
+            self.assertEqual([self.fetch("client", host) for host in ("172.28.0.2", "web", "[fd00:1::2]:81")], ["shop"] * 3)
+        self.assertNotIn("172.28.", self.shell("outsider", "ip route") + lab.run("ip", "route").stdout)
+        self.assertEqual(self.compose("run", "--rm", "-T", "web", "wget", "-qO-", "172.28.0.2", input="").stdout, "shop\n")
+        self.assertIn("used by more than one", self.refusal("up", "-d", "--scale", "web=2"))
+
+    def test_a_subnet_cannot_hide_the_dns_server(self):
+        self.write("compose.yaml", STATIC.replace("172.28.", "10.96.").replace("/29", "/24"))
+        self.assertIn("contains the cluster address 10.96.0.10", self.refusal("up", "-d", "client"))
+
+    def test_services_follow_the_owner_of_their_namespaces(self):
+        identity = "for n in net uts pid ipc; do readlink /proc/self/ns/$n; done; cat /etc/resolv.conf; ls /dev/shm"
+        self.write("compose.yaml", SHARED)
+        for step in "up -d", "up -d --force-recreate vpn", "stop; start":
+            for command in step.split(";"):
+                self.compose(*command.split())
+            self.assertIn("nginx-ok", page("127.0.0.1:18085"), step)
+            if "recreate" in step:
+                # As in Docker, a process ends with its PID namespace.
+                self.compose("up", "-d")
+            self.shell("vpn", "echo nameserver 127.0.0.1 > /etc/resolv.conf; touch /dev/shm/mark")
+            self.assertEqual(self.shell("tool", identity), self.shell("vpn", identity), step)
+            self.assertEqual(self.fetch("tool", "127.0.0.1"), "nginx-ok")
+        self.assertIn("other_vpn: it is not running", self.refusal("-p", "other", "up", "-d", "--no-deps", "web"))
+        self.compose("-p", "other", "down")
+        self.compose("stop", "vpn")
+        lab.until(lambda: self.shell("web", "ip route") == "", "the loss of the network")
+
+    @lab.slow(45)
+    def test_both_return_after_a_reboot(self):
+        self.write("compose.yaml", STATIC.replace("init: true", "init: true, restart: always").replace(
+            "outsider: *box", 'guest: {<<: *box, network_mode: "service:client"}'))
+        self.compose("up", "-d")
+        lab.cluster.down()
+        lab.cluster.up()
+        command = ["exec", "-T", "guest", "timeout", "2", "wget", "-qO-", "172.28.0.2"]
+        lab.until(lambda: self.compose(*command, input="", check=False).stdout == "shop\n", lambda: self.compose("ps").stdout)
