@@ -2,6 +2,7 @@
 
 import base64
 import json
+import tarfile
 import uuid
 from pathlib import Path
 
@@ -62,6 +63,15 @@ class Dockerfiles(AppCase):
                       "COPY version /\nRUN <<END\n#!/bin/sh\ncat /trigger /version > /www/both\nEND\n")
         url = self.new(self.folder("triggers", {"Dockerfile": dockerfile + SERVE})).stdout.split()[-1]
         self.assertEqual(lab.until(lambda: answer(url + "both"), "the file"), "oneone")
+
+    def test_chown_applies_to_the_files_of_an_archive(self):
+        folder = self.folder("archive", {"Dockerfile": (
+            "FROM busybox\nADD --chown=5:6 app.tgz /www/\nADD --chown=7:8 version /www/renamed\n"
+            "RUN cd /www && stat -c %u:%g inner/file renamed > owners\n" + SERVE)})
+        with tarfile.open(folder / "app.tgz", "w:gz") as archive:
+            archive.add(folder / "version", "inner/file")
+        url = self.new(folder).stdout.split()[-1]
+        self.assertEqual(lab.until(lambda: answer(url + "owners"), "the file"), "5:6\n7:8\n")
 
     def test_a_step_runs_again_only_if_its_inputs_change(self):
         def build(*flags, **files):

@@ -139,6 +139,11 @@ struct StepRunner {
       let present = try paths.filter { try !context.matches($0).isEmpty }.map {
         "./" + ContextPath.parts(of: $0).joined(separator: "/")
       }
+      if let image = try unpackedImage(of: paths, for: copy) {
+        var plain = copy
+        (plain.from, plain.unpacks) = (image, false)
+        return try build([plain.instruction(copying: ["."])])
+      }
       return try present.isEmpty
         ? build(copy, staged: ["."]) : build([copy.instruction(copying: present)])
     }
@@ -153,6 +158,20 @@ struct StepRunner {
     var plain = copy
     plain.from = try Tool.output(of: cache.buildah + ["commit", "--quiet", containers[1]])
     return try build([plain.instruction(copying: selected)])
+  }
+
+  /// Returns an image with the sources of `ADD --chown`, if one of them is an archive. buildah
+  /// would keep the owners that the archive names.
+  private func unpackedImage(of paths: [String], for copy: BuildStep.Copy) throws -> String? {
+    guard copy.unpacks, copy.owner != nil else { return nil }
+    let sources = try paths.flatMap(context.matches).map { "\(context.root)/\($0)" }
+    let files = sources.filter { (try? Files.status($0).kind) == .file }
+    guard !files.isEmpty else { return nil }
+    let container = try Tool.output(of: cache.buildah + ["from", "scratch"])
+    try Tool.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
+    let names = try Files.list(Tool.output(of: cache.buildah + ["mount", container]))
+    if Set(names).isSuperset(of: files.compactMap { ContextPath.parts(of: $0).last }) { return nil }
+    return try Tool.output(of: cache.buildah + ["commit", "--quiet", container])
   }
 
   private func build(_ copy: BuildStep.Copy, staged paths: [String]) throws -> String {
