@@ -20,6 +20,7 @@ extension Template {
     var expansion = TemplateExpansion(fields: data) { _ in
       throw TemplateError.undefinedFunction("query")
     }
+    expansion.entities = ["<", ">", "\"", "'", "&"].map { (escape($0), $0) }
     try expansion.run(nodes, dot: .record(data))
     return expansion.output
   }
@@ -43,6 +44,7 @@ extension TemplateValue {
       let pairs = TemplateValue.list(
         sorted.map { .record(["Name": .text($0.name), "Value": .text($0.value)]) })
       return try pairs.method(name) ?? pairs
+    case (.text, "UTC"), (.text, "Local"): return self
     default: return nil
     }
   }

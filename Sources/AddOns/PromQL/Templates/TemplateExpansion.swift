@@ -1,3 +1,5 @@
+import Base
+
 /// One run of a template.
 struct TemplateExpansion {
   private(set) var output = ""
@@ -5,6 +7,8 @@ struct TemplateExpansion {
   private var variables: [(name: String, value: TemplateValue)]
   private let query: Template.Querier
   private var stepsLeft = 100_000
+  /// The escapes in the data, in the order in which `urlquery` must undo them.
+  var entities: [(entity: String, character: String)] = []
 
   init(fields: [String: TemplateValue], query: @escaping Template.Querier) {
     self.query = query
@@ -90,6 +94,10 @@ struct TemplateExpansion {
     switch function.body {
     case .plain(let body): return try body(try terms.map { try evaluate($0, dot: dot) })
     case .externalURL: return try evaluate(.variable("$externalURL"), dot: dot)
+    case .urlQuery:
+      let text = GoFormat.joined(try terms.map { try evaluate($0, dot: dot) })
+      let original = entities.reduce(text) { $0.replacing(bytes: $1.entity, with: $1.character) }
+      return .text(TemplateFunction.queryEscaped(original))
     case .query:
       let text = try evaluate(terms[0], dot: dot).asText()
       return .list(try query(text).map(TemplateValue.init(sample:)))

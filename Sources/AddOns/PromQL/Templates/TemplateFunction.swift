@@ -11,12 +11,23 @@ struct TemplateFunction: Sendable {
 
   enum Body {
     case plain(Plain)
-    case query, externalURL
+    case query, externalURL, urlQuery
     /// Gives the first argument of this truth, or the last, and evaluates none behind it.
     case first(isTrue: Bool)
   }
 
   static let named = ofGo.merging(ofPrometheus) { $1 }.merging(ofDocker) { $1 }
+    .merging(ofAlertmanager) { $1 }
+
+  /// The methods that have arguments. The receiver is passed as the last one.
+  static let methods: [String: TemplateFunction] = [
+    "Format": date,
+    "Remove": taking(2) {
+      let names = Set(try $0[0].elements().map(\.element.description))
+      let pairs = try $0[1].elements().map { ($0.key.description, $0.element.description) }
+      return .labels(Labels(pairs.filter { !names.contains($0.0) }))
+    },
+  ]
 
   private static let argumentsMax = 100
 
@@ -37,7 +48,7 @@ struct TemplateFunction: Sendable {
     "print": taking(atLeast: 0) { .text(GoFormat.joined($0)) },
     "println": taking(atLeast: 0) { .text($0.map(\.description).joined(separator: " ") + "\n") },
     "printf": taking(atLeast: 1) { .text(GoFormat.text(try $0[0].asText(), $0.dropFirst())) },
-    "urlquery": taking(atLeast: 0) { .text(queryEscaped(GoFormat.joined($0))) },
+    "urlquery": TemplateFunction(argumentCounts: 0...argumentsMax, body: .urlQuery),
   ]
 
   private static let ofPrometheus: [String: TemplateFunction] = [
@@ -66,6 +77,19 @@ struct TemplateFunction: Sendable {
     "tableLink": ofText(Template.tableLink),
     "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
+
+  private static let ofAlertmanager: [String: TemplateFunction] = [
+    "date": date,
+    "stringSlice": taking(atLeast: 0) { .list(try $0.map { .text(try $0.asText()) }) },
+    "trimSpace": ofText { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
+  ]
+
+  private static let date = taking(2) {
+    guard let time = WallTime(rfc3339: try $0[1].asText()) else {
+      throw TemplateError.wrongType(expected: "time", got: $0[1].typeName)
+    }
+    return .text(GoTimeLayout.text(time, layout: try $0[0].asText()))
+  }
 
   private static let ofDocker: [String: TemplateFunction] = [
     "json": taking(1) { .text($0[0].asJSON.text()) },

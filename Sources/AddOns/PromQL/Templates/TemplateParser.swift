@@ -75,17 +75,32 @@ struct TemplateParser {
     let term: Template.Term
     if let function = TemplateFunction.named[name] {
       rest.removeFirst()
-      var arguments: [Template.Term] = []
-      while word() != "|", word() != "}}", !word().hasPrefix(")") {
-        arguments.append(try operand(depth: depth))
-      }
-      if let input { arguments.append(input) }
-      term = .call(name, function, arguments)
+      term = .call(name, function, try arguments(depth: depth, input: input))
     } else {
       guard input == nil else { throw .undefinedFunction(name) }
-      term = try operand(depth: depth)
+      term = try methodCall(on: operand(depth: depth), depth: depth)
     }
     return take("|") ? try commands(depth: depth + 1, input: term) : term
+  }
+
+  private var isAtEndOfCommand: Bool { word() == "|" || word() == "}}" || word().hasPrefix(")") }
+
+  private mutating func arguments(depth: Int, input: Template.Term?) throws(TemplateError)
+    -> [Template.Term]
+  {
+    var arguments: [Template.Term] = []
+    while !isAtEndOfCommand { arguments.append(try operand(depth: depth)) }
+    return arguments + (input.map { [$0] } ?? [])
+  }
+
+  /// Reads the arguments of a method such as `.Labels.Remove`. Returns any other term unchanged.
+  private mutating func methodCall(on term: Template.Term, depth: Int) throws(TemplateError)
+    -> Template.Term
+  {
+    guard !isAtEndOfCommand, case .fields(let base, let names) = term, let name = names.last,
+      let method = TemplateFunction.methods[name]
+    else { return term }
+    return .call(name, method, try arguments(depth: depth, input: .fields(base, names.dropLast())))
   }
 
   private mutating func operand(depth: Int) throws(TemplateError) -> Template.Term {
