@@ -150,7 +150,6 @@ class Rules(unittest.TestCase):
             item = json.load(body)["items"][0]
         self.assertEqual((item["kind"], item["apiVersion"]), ("PartialObjectMetadata", "meta.k8s.io/v1"))
 
-    @unittest.skipIf("PEER" in os.environ, "initial events need a newer etcd than that of conda-forge")
     def test_the_last_initial_event_of_a_table_has_a_row(self):
         query = "watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"
         with self.get(f"/api/v1/namespaces?{query}", Accept="application/json;as=Table;g=meta.k8s.io;v=v1") as (_, body):

@@ -34,6 +34,7 @@ class Suite:
     under: Sequence[str] = ()
     isolate: bool = False
     only: Sequence[str] = ("",)
+    omit: Sequence[str] = ()
     exclusive: Sequence[str] = ()
     shared: Sequence[str] = ()
     slow: dict[str, int] = field(default_factory=dict)
@@ -94,10 +95,11 @@ def listing(suite: Suite, *arguments: str) -> list[str]:
 
 def checked(suite: Suite, tests: list[Test]) -> list[Test]:
     """Returns the tests that the suite runs, unless its settings name a test that does not exist."""
-    for part in [*suite.only, *suite.exclusive, *suite.shared, *suite.slow]:
+    for part in [*suite.only, *suite.omit, *suite.exclusive, *suite.shared, *suite.slow]:
         if not any(part in test.local_name for test in tests):
             raise DiscoveryError(f"{suite.name} has no test {part}")
-    return [test for test in tests if any(part in test.local_name for part in suite.only)]
+    return [test for test in tests if any(part in test.local_name for part in suite.only)
+            and not any(part in test.local_name for part in suite.omit)]
 
 
 def tests_of(suite: Suite) -> list[Test]:
