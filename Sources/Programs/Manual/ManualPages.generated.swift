@@ -534,7 +534,7 @@ the request or returns a warning that names the field.
 | metrics-server provides `kubectl top` | Resource metrics are built in | `top` |
 | k3s includes Traefik | A built-in ingress controller uses haproxy; enable it with `--ingress` | `ingress` |
 | k3s includes ServiceLB | A `LoadBalancer` Service stays pending until you set `--load-balancer-pool nodes`, or configure an address pool or a cloud provider | `load-balancers` |
-| A single-node cluster can be expanded | Other hosts can join a cluster created with `keelson init`, but not one created with `keelson up` | `hosts` |
+| A single-node cluster can be expanded | Before other hosts can join a cluster created with `keelson up`, run `keelson init --convert` | `host-changes` |
 
 ## Workload behavior
 
@@ -556,14 +556,14 @@ the request or returns a warning that names the field.
 | Node ports | Not reachable on `localhost`; use a node IP or `kubectl port-forward` | `networking` |
 | Proxy mode | IPVS if the kernel supports it, otherwise nftables; there is no iptables mode | `proxy` |
 | `Local` traffic policy without a local endpoint | Keelson refuses connections, whereas kube-proxy drops the packets | `services` |
-| Annotations of other ingress controllers | Not implemented. Requests to an Ingress with access control annotations get status 503. Most other annotations, such as rewrites, are ignored | `ingress` |
+| Annotations of other ingress controllers | The common ingress-nginx annotations work. Requests to an Ingress with an unsupported access control annotation get status 503 | `ingress-annotations` |
 | MetalLB annotations and resources | Not supported; use `loadBalancerIP`, `--load-balancer-pool` and `--bgp-peer` | `load-balancers`, `bgp` |
 
 ## Differences from etcd
 
 | Area | Behavior in Keelson | Page |
 |---|---|---|
-| Data directory | The format is different; migrate with a snapshot or `keelson store import` | `backups`, `import` |
+| Data directory | The format is different; migrate with a snapshot or `keelson store import` | `snapshots`, `import` |
 | Cluster membership | Keelson and etcd members cannot be mixed; a cluster has at most 32 members | `members` |
 | v2 API, discovery, proxy mode, tracing | Not supported | `store` |
 | Tuning flags such as `--snapshot-count` | Accepted with a warning, but have no effect | `store` |
@@ -581,12 +581,13 @@ the request or returns a warning that names the field.
 | Feature | Description | Page |
 |---|---|---|
 | `keelson why` | Explains why an object is not ready, and suggests a fix | `why` |
+| `keelson history`, `undo` and `plan` | Show past changes, revert them, and predict the effect of manifests | `history`, `undo`, `plan` |
 | `keelson net check` | Finds the step at which a connection fails | `net` |
 | `keelson dashboard` | Shows the cluster in a web browser | `dashboard` |
 | `keelson gone` | Shows the last log lines, exit codes and events of pods that were deleted in the last 24 hours | `gone` |
 | Rollout annotations | Automatically roll back a failed rollout, or start a rollout when a ConfigMap or Secret changes | `rollouts` |
 | Weighted Services | Split traffic between groups of pods by percentage | `services` |
-| Add-ons | Monitoring, an image registry, pipelines and canary rollouts | `addons` |
+| Add-ons | Monitoring, an image registry, pipelines, canary rollouts, Gateway API and ACME | `addons` |
 | Other orchestrators' formats | Run Docker Compose files, Swarm stacks and Marathon apps | `orchestrators` |
 | Store encryption | Encrypts the store's data files on disk | `encryption` |
 | Certificate roles | Restrict the store keys that each client certificate can access | `roles` |
@@ -1990,7 +1991,7 @@ You can combine a controller with the following objects:
 
 | Kind | Use it for | Behavior | Main limit | `keelson help` |
 |---|---|---|---|---|
-| HorizontalPodAutoscaler | Varying load | Sets the replica count from the pods' resource usage | CPU and memory metrics only | `autoscaling` |
+| HorizontalPodAutoscaler | Varying load | Sets the replica count from the pods' resource usage | Custom metrics need the `monitoring` add-on or an adapter | `autoscaling` |
 | PodDisruptionBudget | Node maintenance | Delays a drain until enough other pods are ready | Applies only to evictions and preemption | `nodes` |
 | PersistentVolumeClaim | Data that outlives pods | Provisions a volume of the requested size on the pod's node | The data stays on that node, unless you use NFS or a CSI driver | `storage`, `csi` |
 
@@ -2416,7 +2417,7 @@ runs out of memory, BestEffort pods are killed first and Guaranteed pods last.
 
 A pod's `spec.resources` sets CPU and memory for all its containers together. These amounts replace the containers' sums
 for scheduling, quotas and the QoS class. A container without a limit of its own gets that of the pod. Such a pod cannot
-be resized. Huge pages can be set only in containers.
+be resized. Huge pages (`keelson help devices`) can be set only in containers.
 
 You can resize the CPU and memory of a running container, but you cannot remove a request or a limit, or change the
 pod's QoS class. A pod that started without any requests or limits therefore cannot be resized.
@@ -2440,6 +2441,19 @@ hooks use the slower `runc exec`. Exec probes also use `runc exec` in the follow
 A lifecycle hook might run twice. An HTTP hook succeeds with any status code. If a hook leaves a background process
 running, the output of that process is discarded.
 
+## Annotations for Compose
+
+`keelson compose` uses these pod annotations, which have the prefix `keelson.dev/`. They connect only pods of the same
+namespace on the same node. To forbid them, use an admission policy (`keelson help admission`).
+
+| Annotation | Effect |
+|---|---|
+| `keep-files: NAME` | Files outside volumes survive restarts, and pass to the next pod with this annotation. Ignored with an `ephemeral-storage` limit or `hostUsers: false`. |
+| `reserve-files: NAME` | Keeps those files while this pod exists |
+| `private-addresses: 172.20.0.2/24` | Adds an interface in a subnet that only pods with this annotation can reach. `172.20.0.0/24` requests any address that is not in `reserved-addresses`. |
+| `shared-name: NAME` | Lets other pods join this pod's Linux namespaces with `join-network`, `join-pid` or `join-ipc` |
+| `image-groups: video,audio` | Adds groups from the image's `/etc/group`, unless `supplementalGroupsPolicy` is `Strict` |
+
 ## Limits
 
 - Containers require root, runc or crun, and Linux 5.12 or later. The node agent's `--dir` must not be on overlayfs. If you run
@@ -2453,8 +2467,8 @@ running, the output of that process is discarded.
   ConfigMaps, Secrets and service account tokens in total. The pod's files from ConfigMaps, Secrets and the downward API
   are limited to 64 MiB in total.
 - An image can have up to 200 layers.
-- Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container.
-- `resources.claims` is rejected. For devices and huge pages, see `keelson help devices`.
+- Files that a container writes outside the pod's volumes are never synced to disk, and are deleted with the container,
+  unless the pod has the annotation `keelson.dev/keep-files`.
 
 """#),
   ManualPage(topic: "runtimes", aliases: [], chapter: "Workloads", title: "Container runtimes and RuntimeClasses", text: #"""
@@ -4543,8 +4557,7 @@ TTL of 5 s.
 | `10-244-0-5.shop.pod`, `fd00-10-244--5.shop.pod` | A or AAAA for the IP in the name, even if no pod has that IP |
 | `dns-version` | TXT `1.1.0` |
 
-For compatibility with Compose files, an underscore in a Service name is treated as a hyphen: `my_db` resolves to the
-Service `my-db`.
+For compatibility with Compose files, an underscore in a Service name is treated as a hyphen: `my_db` resolves to the Service `my-db`. Compose names with dots or a leading digit resolve too (`keelson help compose`).
 
 PTR records in `in-addr.arpa` and `ip6.arpa` exist for Services, for the endpoints of headless Services, and for
 endpoints that have a host name. Reverse lookups for IPs in the pod range (`--cluster-cidr`) or the Service range
@@ -5296,6 +5309,8 @@ changed. Until the store responds, selectors therefore match only the node's own
 
 ## Limits
 
+- Two pods of one namespace on the same node can bypass policies if both request it, with a private subnet or a shared
+  network namespace (`keelson help containers`).
 - Other nodes do not match a new pod against policy selectors until the pod's status contains its IP.
 - A node that starts without the store does not know the policies that changed while the node was off. If its saved
   policies are corrupt, or if only the node agent restarted and the nftables tables still exist, the node starts only
@@ -5670,6 +5685,7 @@ use only the TLS and authentication settings that you pass as flags.
 | Containers have no seccomp profile | Set `seccompProfile`: `keelson help containers` |
 | Every pod can connect to every other pod | Create NetworkPolicies: `keelson help network-policies` |
 | The store's files, including Secrets, are not encrypted | `keelson help encryption` |
+| An Ingress in any namespace can add paths to any host name | Reserve host names: `keelson help ingress` |
 | There is no audit log | `keelson help audit` |
 | Anonymous clients can read the API server's version and health endpoints | Edit the ClusterRoleBinding `system:public-info-viewer`, and set its annotation `rbac.authorization.kubernetes.io/autoupdate` to `false` |
 
@@ -5745,7 +5761,8 @@ On a host with iptables, ufw or firewalld, Keelson adds rules for the cluster's 
 | The administrator's `kubeconfig` | Do everything, including becoming root on all nodes; RBAC cannot restrict the group `system:masters` | Rotate `api-ca`; check all nodes |
 | `pki/clients/root.key` | Read and write all data in the store as its administrator, without admission control or audit logging | Rotate `client-ca`; rotate all Secrets |
 | Root on a store or control plane host, or a join token for either role | Control the whole cluster | Create a new cluster; rotate all Secrets |
-| A store backup | Read all Secrets, but not the CA keys | Rotate all Secrets |
+| A store snapshot | Read all Secrets, but not the CA keys | Rotate all Secrets |
+| An unencrypted file of `keelson backup` | Read all Secrets and the CA keys, and so control the whole cluster | Create a new cluster; rotate all Secrets |
 
 With a node's credentials, an attacker can read only the Secrets that the node's pods use, and cannot modify other nodes
 or their pods. However, by default, control plane hosts are also nodes and run pods. An attacker who becomes root
@@ -5764,7 +5781,8 @@ token that lets store hosts or control plane hosts join, the default is 2 hours.
 | Traffic between the pods of different nodes | Only with `--overlay wireguard` (`keelson help wireguard`) |
 | DNS queries; metrics on unauthenticated ports | No |
 | The store's files on disk | Only if you enable encryption at rest: `keelson help encryption` |
-| Store backups (snapshots) | No, even with encryption at rest |
+| Store snapshots | No, even with encryption at rest |
+| Files of `keelson backup` | Only with `--passphrase-file` (`keelson help backups`) |
 | CA keys in the store of a multi-host cluster | Yes, with `pki/cluster.key`, which only control plane hosts have |
 | Private keys in the cluster directory; volumes and logs of pods | No; use disk encryption |
 
@@ -5787,7 +5805,7 @@ Report vulnerabilities privately to the maintainers of the Keelson repository.
 | `authentication` | User certificates, service account tokens, OIDC and bootstrap tokens |
 | `pki` | TLS certificates: the five CAs, certificate renewal and CA rotation |
 | `pod-security` | Enforce the baseline or restricted Pod Security Standard in a namespace |
-| `admission` | Admission webhooks and validating admission policies |
+| `admission` | Admission webhooks and admission policies |
 | `audit` | Audit logging of API requests |
 | `encryption` | Encryption at rest for the store, and key rotation |
 | `users` | Users, passwords and tokens of the store |
@@ -5981,8 +5999,8 @@ objects, run `kubectl delete namespace shop`.
 - The roles `edit` and `admin` can change or delete the NetworkPolicies. To prevent that, bind a custom Role without
   `networkpolicies` instead.
 - Some permissions in one namespace affect other namespaces. An Ingress can add paths to an unreserved host name that another team
-  uses, and a Service can intercept traffic to any address that it lists in `externalIPs`. Restrict both with an
-  admission policy (`keelson help admission`).
+  uses, and a Service can intercept traffic to any address that it lists in `externalIPs`. Reserve host names
+  (`keelson help ingress`), and restrict `externalIPs` with an admission policy (`keelson help admission`).
 - Team members can use kubectl, `keelson logs` and `keelson exec`, with `KUBECONFIG` set to their kubeconfig.
   The `keelson` subcommands `apply`, `get`, `delete` and `why` are for administrators. They connect directly to the
   store with the administrator's certificate, bypassing RBAC.
@@ -7010,6 +7028,7 @@ clean up a pod, `keelson down` prints a warning and continues.
 
 For pods, `keelson down` has the same effect as a reboot. After `keelson up`, containers restart with new IP addresses
 and new root file systems. Pods keep their logs and their disk-backed `emptyDir` volumes.
+Compose containers also keep their root file systems.
 
 ## Reboot a host
 
@@ -7189,7 +7208,7 @@ kubectl get nodes
 ## Upgrades
 
 - You have tested `keelson upgrade apply` and `keelson upgrade rollback` on a staging cluster (`keelson help upgrades`).
-- You take a snapshot before each upgrade, because a change of the store's data format cannot be rolled back.
+- You keep the backup that each upgrade takes, because a change of the store's data format cannot be rolled back.
 - If you use the statically linked `keelson` binary, rebuild it after each OpenSSL security fix
   (`keelson help install`).
 
@@ -8150,7 +8169,7 @@ update of OpenSSL, for example.
 `keelson version` prints `keelson VERSION` to standard output. On standard error, it lists the version and commit of
 each component running on this host. If the binary was built in a Git clone, standard error also shows the binary's
 commit. `--client` omits the components, and `--short` prints only `keelson VERSION`. `kubectl get nodes` shows each
-node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.12`.
+node's Kubernetes version and Keelson version, as in `v1.36.0+keelson-0.1.13`.
 
 ## Version skew policy
 
@@ -8186,7 +8205,8 @@ that supports only format 3.
 - Keelson now applies the ingress-nginx annotations that it used to ignore, such as `rewrite-target`
   (`keelson help ingress-annotations`). Upgrade all nodes before you rely on them, or on reserved host names.
 - If the `pipelines` add-on is enabled, run `keelson addon enable pipelines` again. Builds fail until then.
-- A Compose service restarts only if it has a restart policy (`keelson help compose`).
+- A Compose service restarts only if it has a restart policy, and Ctrl-C in `compose up` stops the services instead of
+  removing them (`keelson help compose`).
 
 ## Upgrade from 0.1.0
 
@@ -8195,7 +8215,7 @@ workloads.
 
 | Setting | Effect after the upgrade | Details |
 |---|---|---|
-| An Ingress annotation that restricts access | The Ingress returns HTTP 503. | `keelson help ingress` |
+| An Ingress annotation that restricts access | It is enforced, or the Ingress returns HTTP 503. | `keelson help ingress-annotations` |
 | A pod that runs directly on the host, without a container, in a `baseline` or `restricted` namespace | New pods are rejected. | `keelson help pod-security` |
 | An AppArmor annotation that the node cannot enforce | The container cannot restart. | `keelson help containers` |
 | The default AppArmor profile | After their next start, containers that are not privileged cannot mount file systems. | `keelson help containers` |
@@ -8278,7 +8298,7 @@ add-ons' settings, `cluster.json`, `registries.yaml` and `scheduler.yaml`. It do
 | The settings of add-ons that run on other hosts | `DIR/addons/NAME` on those hosts | Enable these add-ons again |
 | Other hosts' own flags, files and store encryption keys | `DIR` on those hosts | Set them again when the hosts join |
 | Container images | `DIR/images` | Nodes pull the images again; you must import or build local images again |
-| Pod logs and `emptyDir` volumes | `DIR/nodes/NODE` | Pods start without them |
+| Pod logs, `emptyDir` volumes and containers' own files | `DIR/nodes/NODE` | Pods start without them |
 
 ## Restore
 
@@ -10466,8 +10486,8 @@ An invalid parameter or query returns status 400. A valid query that fails durin
 ### Compatibility tests
 
 ```sh
-ONLY_TARGETS=PrometheusTests swift test
-KEELSON_QUERY_SEED=1000 KEELSON_QUERIES=5000 ONLY_TARGETS=PrometheusTests swift test --filter generated
+ONLY_TARGETS=MonitoringCoreTests swift test --filter Prometheus
+KEELSON_QUERY_SEED=1000 KEELSON_QUERIES=5000 ONLY_TARGETS=MonitoringCoreTests swift test --filter generated
 ```
 
 The compatibility tests send the same samples and queries to Keelson and to Debian's `prometheus` package. The tests run
@@ -10645,7 +10665,7 @@ spec:
 
 As in Alertmanager, `sendResolved` defaults to `false`, and templates can use `.Status`, `.Alerts`, `.Alerts.Firing`,
 `.GroupLabels`, `.CommonLabels` and `.CommonAnnotations`. Labels and annotations are escaped in Slack text and in HTML.
-If a template fails, the default text is sent.
+Times are in UTC, and can be formatted with `.Format` or `date`. If a template fails, the default text is sent.
 
 Email uses TLS on port 465, and otherwise STARTTLS unless you set `requireTLS: false`. A password is never sent without
 TLS. The rules for webhook addresses and retries also apply to these receivers.
@@ -10683,8 +10703,7 @@ it records the delivery. The process can also be killed after it sends a new ale
   format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
   can send webhook requests from the add-on's host to any address on the local network or the internet.
-- Templates do not support `define`, `template`, `break`, `continue`, `slice`, `toTime`, `date`, or methods with
-  arguments such as `.Remove` and `.Format`. The
+- Templates do not support `define`, `template`, `break`, `continue`, `slice`, `toTime`, `tz` or time arithmetic. The
   output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
   total at most 64 MiB. The `monitoring` add-on stores no new series once the number of series in memory reaches its
@@ -10916,7 +10935,6 @@ namespace's image tags. For this reason, Keelson deploys built images by digest.
 - Built images have no layer history for `docker history`.
 - `RUN --mount=type=ssh`, `RUN --security=insecure`, `ADD` from a Git repository, and user IDs above 65535 are not
   supported.
-- `ADD --chown` does not change the owners of the files in an archive.
 - If the node's file system does not support overlay mounts, each layer needs the disk space of a full image.
 - The source directory is limited to 500,000 files and 8 GiB. A build times out after one hour.
 - If you interrupt `keelson app new`, the build continues in the cluster, but the image is not deployed.
@@ -11241,7 +11259,7 @@ After you disable the add-on, changes to a Rollout object have no effect, but it
   revision. If that revision had no such annotation, the annotation is removed from the Deployment.
 - Permission to annotate a Deployment also lets a user run any Job in that namespace, because the strategy annotation
   can define a Job as an analysis check.
-- A Prometheus query in an analysis can read the metrics of all namespaces. Every pod has the same access.
+- A Prometheus query in an analysis can read the metrics of all namespaces.
 - These Argo Rollouts features are not supported: AnalysisTemplates, experiments, header-based routing, and
   `workloadRef` in a Rollout manifest.
 - Each list of steps or checks can have at most 100 entries.
@@ -11264,7 +11282,7 @@ keelson stack deploy -c compose.yaml shop   # deploy to that cluster, using its 
 |---|---|---|---|
 | Docker Compose | run an application on one host | `keelson compose up` | `compose` |
 | Docker Swarm | run services on several hosts | `keelson stack deploy`, `service`, `node` | `swarm` |
-| Docker Machine | prepare hosts for a cluster | `keelson fleet apply`, or `init` and `join` | `fleet`, `hosts` |
+| Docker Machine | prepare hosts for a cluster | `keelson machine create` or `fleet apply` | `fleet`, `hosts` |
 | Mesos | offer cluster resources to frameworks | `keelson addon enable offers` | `offers` |
 | Marathon | keep apps running on Mesos | `keelson addon enable marathon` | `marathon` |
 | Ansible, Puppet, Salt | configure hosts declaratively | `keelson fleet` for hosts, `keelson apply` for applications | `fleet`, `apply` |
@@ -11282,7 +11300,7 @@ component. The `offers` (Mesos) and `marathon` add-ons do not depend on each oth
 | pod | container | task | task | task, offer | task, alloc |
 | Deployment | service | replicated service | app | | service job |
 | DaemonSet | | global service | | | |
-| Job | one-off service | | | | batch job |
+| Job | service without `restart` | | | | batch job |
 | namespace | project | stack | always `marathon` | always `mesos` | |
 | node labels, affinity | | constraints | constraints | attributes | constraints |
 | resource requests | reservations | reservations | `cpus`, `mem` | resources | resources |
@@ -11324,9 +11342,9 @@ unsupported.
 
 | Tool | Features that Keelson does not support |
 |---|---|
-| Docker | Docker Engine and its socket; volume, network and logging plugins; an image's `HEALTHCHECK` |
-| Compose | Shared network namespaces, static IP addresses, and startup order after a reboot |
-| Swarm | Job modes, task slots, task history, a separate named volume on each node, and node promotion |
+| Docker | Docker Engine and its socket; volume, network and logging plugins |
+| Compose | macvlan networks, `compose watch`, and startup order after a reboot |
+| Swarm | An image's `HEALTHCHECK`, job modes, task slots, task history, a separate named volume on each node, and node promotion |
 | Machine | Drivers that create virtual machines. Each host must already exist and have SSH, runc and nftables. |
 | Mesos | Custom executors, offers of ports and GPUs, weighted roles, the operator API and ZooKeeper |
 | Marathon | Marathon pods, the web UI and event callbacks |
@@ -11373,7 +11391,7 @@ keelson compose up --dry-run > shop.yaml    # convert to manifests, including se
 
 ## Start and stop a project
 
-Without `-d`, `keelson compose up` streams the logs after all services have started, and Ctrl-C removes the services. If
+Without `-d`, `keelson compose up` streams the logs after all services have started, and Ctrl-C stops the services. If
 `up` fails, services that have already started keep running. Inspect them with `keelson compose logs` and `keelson why`.
 You can safely run `up` again at any time. `up --wait` fails as soon as a container fails, becomes unhealthy or cannot
 pull its image.
@@ -11400,8 +11418,15 @@ removes the entire project.
 | `cp` | Copies files to or from a running container, which needs `sh` and `tar` |
 | `ps`, `ls`, `top`, `port`, `images`, `logs` | Shows containers, projects, processes, published ports, images or logs. `ps` includes exited containers, and `logs` covers the current run. |
 
-**Unlike in Docker, a container that starts again gets a new file system.** Only volumes, including the image's `VOLUME`
-paths, keep their files.
+### Files outside of volumes
+
+As in Docker, a container keeps its own files through a stop, a restart, a crash and a reboot, until you remove or
+recreate it. The node stores them in `container-files` in its data directory, and deletes them five to six minutes after
+the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
+
+Put important data in volumes. Other files are not backed up, and can be lost if a pod is evicted or deleted with kubectl.
+They are not kept at all if the project has no node (see `--node`), or if a LimitRange sets an `ephemeral-storage` limit.
+`stop` and `restart` then print a warning.
 
 ## Supported file formats
 
@@ -11415,7 +11440,7 @@ key is ignored. An error means that no service is started:
 
 ```text
 warning: compose.yaml:7: ulimits: has no effect: containers inherit the node's limits
-Error: compose.yaml:12: ipv4_address: not supported: use the service name instead of a static IP address
+Error: compose.yaml:12: gpus: not supported: list the device files under `devices`
 ```
 
 There is no Docker socket. To start a service without its mount of `docker.sock`, add `--skip-docker-socket`.
@@ -11437,7 +11462,7 @@ There is no Docker socket. To start a service without its mount of `docker.sock`
 | `healthcheck`, or the image's `HEALTHCHECK` | A readiness probe. |
 | `devices` | `hostPath` volumes with access to the devices; see `keelson help devices`. |
 | `runtime` | The RuntimeClass of that name. |
-| `depends_on` | The order in which `up` starts the services. Supports `service_started`, `service_healthy` and `service_completed_successfully`. |
+| `depends_on` | The order in which `up` starts the services. Supports `service_started`, `service_healthy` and `service_completed_successfully`, and `restart: true`. |
 | `build` | An image in the cluster's registry; see `keelson help builds`. |
 | `labels` | Annotations. |
 
@@ -11452,6 +11477,19 @@ objects remain in it.
 The service `my_db` has the Kubernetes name `my-db`, and both names resolve in DNS. Two services such as `a_b` and `a-b`
 would have the same Kubernetes name, so the second service is rejected. The names of projects, volumes, networks,
 secrets and configs can conflict in the same way. Names with dots or a leading digit, such as `db.local`, also resolve.
+
+### Static IP addresses
+
+If a service has an `ipv4_address` or `ipv6_address`, all services on that network get an additional interface in its
+`ipam` subnet. Only these services can reach the subnet: the host cannot, and there is no gateway. Published ports lead
+to the first interface, so a server must listen on all addresses to receive their traffic.
+
+### Shared namespaces
+
+`network_mode`, `pid` and `ipc` accept `service:NAME`, and `container:NAME` for a container of the same project. For
+example, a service with `network_mode: service:vpn` uses the interfaces, routes and `/etc/resolv.conf` of `vpn`, and has no
+network while `vpn` is stopped. Publish its ports on `vpn`. When `up`, `start` or `restart` starts `vpn` again, it
+restarts the other service too. If you delete the pod of `vpn` with kubectl, run `keelson compose restart`.
 
 ### Restart policies
 
@@ -11479,7 +11517,8 @@ Earlier releases ran some services without `restart` as Deployments. These keep 
 remove them. Add `restart: unless-stopped` to the services that must return after a crash or a reboot. Existing volumes
 keep their size limit; raise it with `--volume-size`.
 
-A container started by an earlier Keelson release might have no volume at the image's `VOLUME` path. The data at that
+A container started by an earlier Keelson release keeps only its volumes when it restarts, until you recreate it.
+It might also have no volume at the image's `VOLUME` path. The data at that
 path is then stored inside the container. `keelson compose up` prints a warning, and replaces that container only if you
 add `--force-recreate`. Save the data with `kubectl cp` first.
 
@@ -11488,10 +11527,9 @@ scale the service, first save the volume's data and run `keelson compose down`.
 
 ## Limits
 
-- A service cannot mount the Docker socket or share another container's network, PID or IPC namespace. A build cannot
-  use a URL as its context.
-- Static IP addresses, volume drivers, `gpus`, lifecycle hooks, unprivileged `device_cgroup_rules`, and group names in
-  `group_add` are rejected.
+- A service cannot mount the Docker socket. A build cannot use a URL as its context.
+- Static IP addresses on external, macvlan and ipvlan networks, volume drivers, `gpus`, lifecycle hooks and unprivileged
+  `device_cgroup_rules` are rejected.
 - If a service has anonymous volumes and several replicas, the service name can have at most 52 characters. Its replicas
   have the hostnames `SERVICE-0`, `SERVICE-1` and so on, even if `hostname` is set.
 - `keelson compose up` starts services in `depends_on` order, creates volumes for an image's `VOLUME` paths, and copies
@@ -12215,6 +12253,8 @@ so that clients can resume watches.
   implement the Swift protocol `Controller`, so they cannot change several objects in one transaction. Each runs as one
   process without leader election. The Marathon and Mesos controllers use a single key, because each of their decisions
   depends on all of their objects.
+- **A Compose container's files belong to a name on the node, not to a pod or a PVC.** Stopping a service must delete its
+  pods to free their ports, and a PVC would count toward quotas and depend on the StorageClass.
 - **Keelson garbage-collects the image registry itself.** The garbage collector in docker-registry works only while the
   registry is stopped. That collector also deletes the blobs of unfinished pushes and breaks image indexes. Keelson
   instead follows the log output of docker-registry to find the blobs that clients still need. It then pauses the
@@ -12485,7 +12525,8 @@ the node directory.
 
 ## Termination reasons and exit codes
 
-When a container exits, the pod supervisor deletes the files that the container wrote outside its volumes. The
+When a container exits, the pod supervisor deletes the files that the container wrote outside its volumes,
+unless the pod has the annotation `keelson.dev/keep-files`. The
 supervisor reports the exit only after the deletion finishes. During the deletion, logging pauses for the pod's other
 containers.
 
