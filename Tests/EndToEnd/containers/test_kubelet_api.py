@@ -226,9 +226,16 @@ class KubeletAPI(AgentCase):
 
 @lab.slow(15)
 class SharedAddress(AgentCase):
-    """A second cluster has no bridge, so all its nodes have the address 127.0.0.1."""
+    """A cluster without containers has no bridge, so all its nodes have the address 127.0.0.1."""
 
-    flags = "--nodes=2", "--agent-flag=authentication-token-webhook-cache-ttl=1s"
+    flags = "--nodes=2", "--runtime=process", "--agent-flag=authentication-token-webhook-cache-ttl=1s"
+
+    @classmethod
+    def setUpClass(cls):
+        # The shared cluster's agent also listens on 127.0.0.1:10250.
+        lab.cluster.down()
+        cls.addClassCleanup(lab.cluster.up)
+        super().setUpClass()
 
     def restart_agent(self):
         pid = self.cluster.pid("n1")
