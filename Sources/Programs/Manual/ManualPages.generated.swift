@@ -10703,7 +10703,7 @@ it records the delivery. The process can also be killed after it sends a new ale
   format.
 - A user who can write PrometheusRules can read the metrics of all namespaces. A user who can write AlertmanagerConfigs
   can send webhook requests from the add-on's host to any address on the local network or the internet.
-- Templates do not support `define`, `template`, `break`, `continue`, `slice`, `toTime`, `tz` or time arithmetic. The
+- Templates do not support `define`, `template`, `break`, `continue`, `slice`, `toTime`, `since`, `tz` or time arithmetic. The
   output of a template is limited to 64 KiB.
 - A rule can produce at most 10,000 alerts or 100,000 series. The labels and annotations that one rule produces can
   total at most 64 MiB. The `monitoring` add-on stores no new series once the number of series in memory reaches its
@@ -11423,6 +11423,10 @@ removes the entire project.
 As in Docker, a container keeps its own files through a stop, a restart, a crash and a reboot, until you remove or
 recreate it. The node stores them in `container-files` in its data directory, and deletes them five to six minutes after
 the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
+
+`up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
+has a static address on its network. Scaling down can remove any replica of a Deployment, and scaling up reuses the files
+of removed replicas.
 
 Put important data in volumes. Other files are not backed up, and can be lost if a pod is evicted or deleted with kubectl.
 They are not kept at all if the project has no node (see `--node`), or if a LimitRange sets an `ephemeral-storage` limit.

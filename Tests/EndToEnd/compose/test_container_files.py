@@ -36,6 +36,26 @@ class ContainerFiles(ProjectCase):
         self.steps(("stop; up -d", 1))
         self.compose("stop")
 
+    @lab.slow(30)
+    def test_files_stay_through_scaling_and_changes_to_other_services(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.compose("up", "-d", "--no-recreate", "--scale", "job=2")
+        self.assertEqual(len(self.pod("job").split()), 2)
+        self.await_starts("scaling up", job=2, server=1)
+        self.write("compose.yaml", COUNTERS + """  new:
+            <<: *all
+            ipc: service:server
+            networks: {default: {ipv4_address: 172.28.0.9}}
+    networks: {default: {ipam: {config: [{subnet: 172.28.0.0/24}]}}}""")
+        self.compose("up", "-d")
+        self.await_starts("a new service", job=3, server=2)
+        self.compose("stop")
+        self.write("compose.yaml", COUNTERS.replace("0.1", "0.2"))
+        self.assertIn("would recreate", self.refusal("up", "-d", "--no-recreate"))
+        self.compose("start")
+        self.await_starts("start", job=4, server=3)
+
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):
         self.write("compose.yaml", COUNTERS)

@@ -44,16 +44,14 @@ class Networks(ProjectCase):
         self.write("compose.yaml", STATIC.replace("172.28.", "10.96.").replace("/29", "/24"))
         self.assertIn("contains the cluster address 10.96.0.10", self.refusal("up", "-d", "client"))
 
+    @lab.slow(40)
     def test_services_follow_the_owner_of_their_namespaces(self):
         identity = "for n in net uts pid ipc; do readlink /proc/self/ns/$n; done; cat /etc/resolv.conf; ls /dev/shm"
         self.write("compose.yaml", SHARED)
-        for step in "up -d", "up -d --force-recreate vpn", "stop; start":
+        for step in "up -d", "up -d --force-recreate vpn", "restart vpn", "restart", "stop; start":
             for command in step.split(";"):
                 self.compose(*command.split())
             self.assertIn("nginx-ok", page("127.0.0.1:18085"), step)
-            if "recreate" in step:
-                # As in Docker, a process ends with its PID namespace.
-                self.compose("up", "-d")
             self.shell("vpn", "echo nameserver 127.0.0.1 > /etc/resolv.conf; touch /dev/shm/mark")
             self.assertEqual(self.shell("tool", identity), self.shell("vpn", identity), step)
             self.assertEqual(self.fetch("tool", "127.0.0.1"), "nginx-ok")

@@ -69,7 +69,8 @@ extension ProjectClient {
   /// Restarts running containers in their pods, so that they keep their IP addresses.
   public func restart(_ workloads: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
-      try await concurrently(group) { workload in
+      // The restart of an earlier group can end containers of this one.
+      try await concurrently(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive else { return try await start(workload) }
         try await release(hold(workload), of: workload)
         try await reach(Goal(.started, of: workload), at: workload.name)

@@ -31,10 +31,27 @@ public struct ProjectStart: Sendable {
   }
 
   /// Leaves the running services as they are, even if their configuration has changed.
-  public mutating func keepRunningServices() {
-    untouched = workloads.filter { $0.isActive && project.service(named: $0.name) != nil }
+  public mutating func keepRunningServices(except scaled: [String] = []) {
+    untouched = workloads.filter {
+      $0.isActive && project.service(named: $0.name) != nil && !scaled.contains($0.name)
+    }
     translation.project.services.removeAll { [untouched] service in
       untouched.contains { $0.name == service.name }
+    }
+  }
+
+  /// Like `keepRunningServices`, but throws if a stopped or scaled service would be recreated.
+  public mutating func forbidRecreation(scaling names: [String]) throws(Finding) {
+    let scaled = workloads.filter {
+      names.contains($0.name) && $0.replicas != project.service(named: $0.name)?.replicas
+    }
+    keepRunningServices(except: scaled.map(\.name))
+    for workload in workloads where workload.isActive || workload.keepsFiles {
+      guard let service = project.service(named: workload.name), filesName(of: service) == nil
+      else { continue }
+      throw service.field.refusal(
+        "`up` would recreate its containers; omit --no-recreate, "
+          + "or start them unchanged with `keelson compose start`")
     }
   }
 
@@ -180,7 +197,7 @@ public struct ProjectStart: Sendable {
   /// Returns the name of the existing containers' files, unless the containers are recreated.
   private func filesName(of service: Service) -> String? {
     let existing = workloads.first { !recreates && $0.address.name == service.objectName }
-    return existing?.filesName(keptFor: translation.workload(of: service))
+    return existing?.filesName(keptFor: service, in: translation)
   }
 
   private func reach(_ condition: Dependency.Condition, of service: Service) async throws {

@@ -49,7 +49,7 @@ extension Command {
   private static let composeRestart = composeVerb("restart", "Restart the services' containers.") {
     flags in
     flags.declareGracePeriod()
-    flags.declare("no-deps", .boolean, help: "ignored; only the specified services are restarted")
+    flags.declare("no-deps", .boolean, help: "do not restart dependent services")
   } run: {
     try await $0.restart()
   }

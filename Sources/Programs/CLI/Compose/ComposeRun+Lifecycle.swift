@@ -35,7 +35,7 @@ extension ComposeRun {
     try announceStop(of: workloads)
     let before = try await access.workloads()
     try await access.restart(workloads)
-    try await access.restartDependents(since: before)
+    if !values.boolean("no-deps") { try await access.restartDependents(since: before) }
   }
 
   func kill() async throws {

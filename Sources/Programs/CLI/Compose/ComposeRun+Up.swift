@@ -24,7 +24,9 @@ extension ComposeRun {
     var (access, start) = try await prepare(translation, loader)
     start.recreates = values.boolean("force-recreate")
     start.awaitsHealth = values.boolean("wait")
-    if values.boolean("no-recreate") { start.keepRunningServices() }
+    if values.boolean("no-recreate") {
+      try start.forbidRecreation(scaling: values.assignments("scale").map { $0.0 })
+    }
     try await start.run()
     let started = translation.project.services.map(\.objectName)
     if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }

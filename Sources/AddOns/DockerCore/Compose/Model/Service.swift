@@ -58,6 +58,15 @@ public struct Service: Sendable {
   public var original: String? { field[Self.oneOffKey]?.json.string }
   public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
 
+  /// A digest of the service's own settings. Unlike a workload's version, it does not depend on
+  /// the replica count or on other services.
+  var configurationDigest: String {
+    var own = field
+    own["deploy"] = field["deploy"]?["resources"]
+    for key in ["scale", "depends_on", "profiles"] { own[key] = nil }
+    return ObjectName.digest(own.json.text())
+  }
+
   /// The keys that work only if all services run on one node.
   public var singleNodeFields: [Field] {
     namespaces.dependencies.map(\.field) + (addresses?.own.map(\.field) ?? [])

@@ -19,6 +19,8 @@ public enum Mark {
   static let dependencies = "compose.keelson.dev/depends-on"
   /// The annotation of a workload with the services that it restarts with, separated by spaces.
   static let restartsWith = "compose.keelson.dev/restarts-with"
+  /// The annotation of a workload with its service's `configurationDigest`.
+  static let configuration = "compose.keelson.dev/configuration"
   /// The label of the pod that keeps a stopped service's files. It names the service.
   static let placeholder = "compose.keelson.dev/placeholder"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.

@@ -76,7 +76,10 @@ extension Translation {
       let annotations: JSONValue = [ContainerControl.keepFilesAnnotation: .string(filesName)]
       template = template.merging(["metadata": ["annotations": annotations]])
     }
-    return workload.merging(["spec": ["template": template]])
+    return workload.merging([
+      "metadata": ["annotations": [Mark.configuration: .string(service.configurationDigest)]],
+      "spec": ["template": template],
+    ])
   }
 
   private func environment(of service: Service) -> JSONValue {

@@ -15,9 +15,14 @@ extension ServiceWorkload {
       && containers.allSatisfy { $0.spec.at("resources", "limits", "ephemeral-storage").isNull }
   }
 
-  /// Returns the name of the files, or nil if Docker would recreate the containers for `wanted`.
-  public func filesName(keptFor wanted: JSONValue) -> String? {
-    update(to: wanted) != nil && object.annotation(Mark.outdated) == nil ? filesName : nil
+  /// Returns the name of the files, or nil if Docker would recreate the containers.
+  public func filesName(keptFor service: Service, in translation: Translation) -> String? {
+    let image = object.at("spec", "template", "spec", "containers")[0]?["image"]?.string
+    guard image == translation.image(of: service), object.annotation(Mark.outdated) == nil,
+      object.annotation(Mark.configuration) == service.configurationDigest
+        || update(to: translation.workload(of: service)) != nil
+    else { return nil }
+    return filesName
   }
 
   /// The address of a completed pod that refers to the files while the service is stopped.

@@ -139,8 +139,12 @@ public struct ServiceWorkload: Sendable {
     let earlier = Set(before.flatMap(runs))
     var restarted: Set<Substring> = []
     return Array(inStartOrder(after).joined()).filter { workload in
-      guard !workload.isOneOff, !runs(workload).isEmpty else { return false }
-      let isNew = earlier.isDisjoint(with: runs(workload))
+      // The end of a joined PID namespace kills the container.
+      let wasKilled = workload.containers.contains {
+        $0.exitCode == 137 && earlier.contains("\($0.pod) \($0.restarts)")
+      }
+      guard !workload.isOneOff, wasKilled || !runs(workload).isEmpty else { return false }
+      let isNew = !wasKilled && earlier.isDisjoint(with: runs(workload))
       let causes = workload.object.annotation(Mark.restartsWith)?.split(byte: " ") ?? []
       guard isNew || !restarted.isDisjoint(with: causes) else { return false }
       restarted.insert(workload.address.name[...])
