@@ -12637,7 +12637,7 @@ ONLY_TARGETS=RaftTests swift test                 # build and run one unit test 
 |---|---|
 | `Tests/run` | Installs packages, builds the release and debug binaries, and runs the unit tests and the regular end-to-end tests. |
 | `.ci/run` | Does the same as `Tests/run`, and also runs the linters, the simulator and one slice (subset) of the slow tests. |
-| `.ci/whole` | Runs the upgrade and package tests, thousands of simulations, and all end-to-end tests at full size. Takes two to three hours on two cores. |
+| `.ci/whole` | Runs the upgrade and package tests, thousands of simulations, and all end-to-end tests at full size. Takes several hours on two cores. |
 | `.ci/whole soak` | Runs a four-host cluster for 90 minutes with pod churn, power failures and partitions. Run `.ci/whole prepare` first. |
 
 End-to-end tests use the release binary, or the binary that the environment variable `KEELSON` specifies. Containers and
