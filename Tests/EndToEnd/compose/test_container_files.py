@@ -1,5 +1,7 @@
 """Files outside of volumes. Docker keeps them until it removes or recreates the container."""
 
+from pathlib import Path
+
 import lab
 from compose_rig import ProjectCase, objects
 
@@ -72,7 +74,7 @@ class ContainerFiles(ProjectCase):
     @lab.slow(450)
     def test_the_node_removes_only_the_files_of_removed_containers(self):
         def layers():
-            return len(list(lab.cluster.folder.glob("nodes/*/container-files/*")))
+            return len(list(Path(lab.cluster.folder).glob("nodes/*/container-files/*")))
 
         self.write("compose.yaml", COUNTERS)
         self.steps(("up -d", 1))

@@ -90,7 +90,7 @@ def essence(service):
         "secrets": lambda secrets: [{"target": f"/run/secrets/{each['source']}"} | each for each in secrets],
         "deploy": deploy,
         "healthcheck": healthcheck,
-        # Format 1 writes the first for the second. Keelson refuses both.
+        # Format 1 writes the first for the second.
         "network_mode": lambda mode: mode.replace("container:", "service:"),
         "ports": lambda ports: sorted(map(port, ports)),
         "volumes": lambda mounts: sorted(map(mount, mounts)),
@@ -101,6 +101,10 @@ def essence(service):
     }
     kept = {key: value for key, value in amounts(service).items() if value != {}}
     kept.setdefault("network_mode", "bridge")
+    # Compose 2 prints the dependency on the owner of a shared namespace, and Compose 1 does not.
+    for key in "network_mode", "pid", "ipc":
+        if owner := kept.get(key, "").partition(":")[2]:
+            kept["depends_on"] = {owner: {}} | kept.get("depends_on", {})
     return {key: notations[key](value) if key in notations else value
             for key, value in kept.items()}
 
