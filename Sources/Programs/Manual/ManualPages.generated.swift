@@ -11485,8 +11485,8 @@ secrets and configs can conflict in the same way. Names with dots or a leading d
 ### Static IP addresses
 
 If a service has an `ipv4_address` or `ipv6_address`, all services on that network get an additional interface in its
-`ipam` subnet. Only these services can reach the subnet: the host cannot, and there is no gateway. Published ports lead
-to the first interface, so a server must listen on all addresses to receive their traffic.
+`ipam` subnet. Only these services can reach the subnet: the host cannot, and there is no gateway. Traffic to published
+ports is forwarded to the pod IP, so a server must listen on all addresses to receive it.
 
 ### Shared namespaces
 
