@@ -1,39 +1,50 @@
+import Base
 import Linux
 import Testing
 
 @Suite struct `The heap` {
-  /// Blocks of 1 MiB that are freed from between small ones that stay.
-  private static func residentBytesAfterHoles() throws -> (full: UInt64, freed: UInt64) {
+  /// The resident memory without the pages of the test binary, which are loaded on first use.
+  private static func anonymousKiB() throws -> Int {
+    let lines = try Files.read("/proc/self/status").text.split(separator: "\n")
+    let line = try #require(lines.first { $0.hasPrefix("RssAnon:") })
+    let digits = line.filter(\.isNumber)
+    return try #require(Int(digits))
+  }
+
+  /// Frees 32 blocks of 1 MiB between small ones, and returns the KiB that the kernel gets back.
+  private static func releasedKiB() throws -> Int {
     let block = 1 << 20
-    // glibc's threshold follows the first freed block of this size, where nothing keeps it.
+    // malloc uses free space in the heap first, and the test runner leaves a varying amount of it.
+    let filler = (0..<64).map { [UInt8](repeating: $0, count: block) }
+    // By default, glibc raises its threshold to the size of the first freed block.
     var blocks = [[UInt8](repeating: 1, count: block)]
     blocks.removeAll()
     var pins: [[UInt8]] = []
     for number in 0..<32 {
       blocks.append([UInt8](repeating: UInt8(number), count: block))
-      pins.append([UInt8](repeating: UInt8(number), count: 64))
+      pins.append([UInt8](repeating: UInt8(number), count: 64 << 10))
     }
-    let full = try #require(try ProcessStatus.read(pid: Machine.processID)).residentBytes
-    let sum = blocks.reduce(0) { $0 + Int($1[0]) }
+    let full = try anonymousKiB()
+    #expect(blocks.reduce(0) { $0 + Int($1[0]) } == 496)
     blocks.removeAll()
-    let freed = try #require(try ProcessStatus.read(pid: Machine.processID)).residentBytes
-    guard sum == 496, pins.count == 32 else { Machine.exit(2) }
-    return (full, freed)
+    let freed = try anonymousKiB()
+    withExtendedLifetime((filler, pins)) {}
+    return full - freed
   }
 
   @Test func `gives large blocks back that are freed between small ones`() async {
     await #expect(processExitsWith: .success) {
       Machine.boundHeap()
-      let (full, freed) = try Self.residentBytesAfterHoles()
-      Machine.exit(full > freed + (28 << 20) ? 0 : 1)
+      let released = try Self.releasedKiB()
+      #expect(released > 28 << 10)
     }
   }
 
-  /// What `boundHeap` is for: were this to pass no more, it could go.
+  /// If this fails, `boundHeap` is no longer needed.
   @Test func `keeps them where nothing bounds it`() async {
-    await #expect(processExitsWith: .exitCode(1)) {
-      let (full, freed) = try Self.residentBytesAfterHoles()
-      Machine.exit(full > freed + (28 << 20) ? 0 : 1)
+    await #expect(processExitsWith: .success) {
+      let released = try Self.releasedKiB()
+      #expect(released <= 28 << 10)
     }
   }
 }
