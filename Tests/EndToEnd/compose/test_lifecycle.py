@@ -151,10 +151,13 @@ class Lifecycle(ProjectCase):
     def test_groups_are_added_by_name_and_by_number(self):
         self.write("compose.yaml", """
             services:
-              known: {image: busybox, user: "7:7", group_add: [root, 44], command: id -G}
+              known: {image: busybox, user: "7:7", group_add: [root, 44], init: true, command: sleep 600}
               unknown: {image: busybox, group_add: [absent]}
             """)
-        self.assertCountEqual(self.compose("run", "--rm", "-T", "known", input="").stdout.split(), ["7", "0", "44"])
+        self.compose("up", "-d", "known")
+        for command, group in ("run --rm", "7"), ("exec -u 9:9", "9"):
+            groups = self.compose(*command.split(), "-T", "known", "id", "-G", input="").stdout.split()
+            self.assertCountEqual(groups, [group, "0", "44"])
         self.assertIn('no group "absent"', self.refusal("up", "-d", "unknown"))
 
     def test_a_device_needs_no_privileged_container(self):

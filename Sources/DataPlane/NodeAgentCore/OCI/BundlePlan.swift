@@ -47,11 +47,12 @@ public struct BundlePlan: Sendable {
   public func process() throws(HostFailure) -> ContainerProcess {
     let security = container.security
     var user = try accounts.user(for: security, imageUser: container.image.user)
-    if security.mergesImageGroups {
-      user.groups += try Set(container.options.groupNames).sorted().map(accounts.group(named:))
-    }
     // CDI ignores the group 0.
-    user.groups = Set(user.groups + container.edits.groups.filter { $0 != 0 }).sorted()
+    var added = security.otherGroups + container.edits.groups.filter { $0 != 0 }
+    if security.mergesImageGroups {
+      added += try Set(container.options.groupNames).sorted().map(accounts.group(named:))
+    }
+    user.groups = Set(user.groups + added).sorted()
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
       throw HostFailure(
         "user and group IDs must be below \(count) when hostUsers is false, "
@@ -82,7 +83,7 @@ public struct BundlePlan: Sendable {
         requestedBytes: (container.resources.requests.memoryBytes ?? 0)
           &+ container.sharedMemoryBytes),
       appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
-      hasOwnUsers: sandbox.users != nil)
+      hasOwnUsers: sandbox.users != nil, addedGroups: added)
   }
 
   /// The whole document. It names no host name, which would rename the pod's shared one.

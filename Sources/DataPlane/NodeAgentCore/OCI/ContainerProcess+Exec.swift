@@ -29,6 +29,7 @@ extension ContainerProcess {
       do { user = try accounts.user(for: ContainerSecurity(), imageUser: name) } catch {
         throw HostFailure("the container has no user or group \(GoText.quoted(name))")
       }
+      user.groups = Set(user.groups + addedGroups).sorted()
       variables.insert("HOME=" + accounts.home(of: user), at: 0)
     }
     var names: Set<Substring?> = []

@@ -14,6 +14,8 @@ public struct ContainerProcess: Equatable, Sendable {
   public var appArmorProfile: String?
   public var hasSeccompFilter: Bool
   public var hasOwnUsers: Bool
+  /// The groups that the pod adds to those of any user.
+  var addedGroups: [UInt32] = []
 
   /// With one of these a container could look into a process that is on its way in.
   private static let prying = Capabilities(names: [
@@ -62,6 +64,7 @@ extension ContainerProcess {
       "capabilities": .whole(capabilities.rawValue), "noNewPrivileges": .bool(forbidsNewPrivileges),
       "oomScore": .whole(oomScore), "appArmor": appArmorProfile.map { .string($0) },
       "seccomp": .bool(hasSeccompFilter), "ownUsers": .bool(hasOwnUsers),
+      "addedGroups": addedGroups.isEmpty ? .none : .some(.array(addedGroups.map { .whole($0) })),
     ])
     return Bytes(value.text() + "\n")
   }
@@ -79,5 +82,6 @@ extension ContainerProcess {
     appArmorProfile = try file.optional("appArmor")?.string()
     hasSeccompFilter = try file["seccomp"].bool()
     hasOwnUsers = try file["ownUsers"].bool()
+    addedGroups = try file.optional("addedGroups")?.accountIDs() ?? []
   }
 }
