@@ -53,6 +53,19 @@ import Testing
     #expect(!Files.exists(layer))
   }
 
+  @Test(arguments: ["memory", "ephemeral-storage", "inodes"])
+  func `are removed with a pod that is evicted to free the disk`(resource: String) throws {
+    let own = try pod("1")
+    let (layer, other) = (try claim(by: own), try claim(by: pod("2")))
+    var orders = DesiredPodState(generation: 2, containers: [])
+    orders.failure = PodFailure(
+      reason: "Evicted", message: "The node was low on resource: \(resource).")
+    try own.write(orders)
+    try layers.removeIfEvicted(own)
+    #expect(Files.exists(layer) == (resource == "memory"))
+    #expect(Files.exists(other))
+  }
+
   @Test func `stay while a pod is unreadable`() throws {
     let own = try pod("1")
     let layer = try claim(by: own)

@@ -48,12 +48,12 @@ struct KeptLayers: Sendable {
 
   /// Removes the layers of a pod that was evicted to free disk space.
   func removeIfEvicted(_ pod: PodDirectory) throws(HostFailure) {
-    guard Files.exists(path), let orders = try? pod.orders(), let failure = orders.failure,
+    guard Files.exists(path), let failure = try? pod.orders()?.failure,
       ["ephemeral-storage", "inodes"].contains(where: { failure.message.contains(bytes: $0) })
     else { return }
     try withDirectoryLock(path) { () throws(HostFailure) in
       try trying(to: "remove the files of an evicted pod from \(path)") { () throws(Errno) in
-        for name in orders.containers.compactMap(\.spec.oci?.options.layerName) {
+        for name in try Files.list(path) where !name.hasPrefix(bytes: ".") {
           for layer in try layers(named: name) where Self.owner(of: layer) == pod.uid {
             try Files.removeTree(layer)
           }
