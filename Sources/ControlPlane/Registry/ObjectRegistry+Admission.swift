@@ -46,6 +46,7 @@ extension ObjectRegistry {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     try PodSecurity.judge(object, attempt, in: view, notes: &notes)
+    try PodSharing.check(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
       notes.warnings.append(warning)
     }

@@ -2444,7 +2444,8 @@ running, the output of that process is discarded.
 ## Annotations for Compose
 
 `keelson compose` uses these pod annotations, which have the prefix `keelson.dev/`. They connect only pods of the same
-namespace on the same node. To forbid them, use an admission policy (`keelson help admission`).
+namespace on the same node. NetworkPolicies do not apply to such a connection, so `private-addresses` and `join-*` are
+refused unless the namespace has the label `keelson.dev/allow-pod-sharing=true`. Removing it does not affect existing pods.
 
 | Annotation | Effect |
 |---|---|
@@ -5309,8 +5310,8 @@ changed. Until the store responds, selectors therefore match only the node's own
 
 ## Limits
 
-- Two pods of one namespace on the same node can bypass policies if both request it, with a private subnet or a shared
-  network namespace (`keelson help containers`).
+- In a namespace with the label `keelson.dev/allow-pod-sharing=true`, two pods can request a direct connection to which
+  policies do not apply (`keelson help containers`).
 - Other nodes do not match a new pod against policy selectors until the pod's status contains its IP.
 - A node that starts without the store does not know the policies that changed while the node was off. If its saved
   policies are corrupt, or if only the node agent restarted and the nftables tables still exist, the node starts only
@@ -11425,8 +11426,8 @@ recreate it. The node stores them in `container-files` in its data directory, an
 the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
 
 `up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
-has a static address on its network. Scaling down can remove any replica of a Deployment, and scaling up reuses the files
-of removed replicas.
+has a static address on its network. Scaling down removes the replicas that were added last; after a `stop`, it can remove
+any replica of a Deployment. Scaling up reuses the files of removed replicas.
 
 Put important data in volumes. Other files are not backed up, and can be lost if a pod is evicted or deleted with kubectl.
 They are not kept at all if the project has no node (see `--node`), or if a LimitRange sets an `ephemeral-storage` limit.
@@ -11494,6 +11495,9 @@ ports is forwarded to the pod IP, so a server must listen on all addresses to re
 example, a service with `network_mode: service:vpn` uses the interfaces, routes and `/etc/resolv.conf` of `vpn`, and has no
 network while `vpn` is stopped. Publish its ports on `vpn`. When `up`, `start` or `restart` starts `vpn` again, it
 restarts the other service too. If you delete the pod of `vpn` with kubectl, run `keelson compose restart`.
+
+Static addresses and shared namespaces need the namespace label `keelson.dev/allow-pod-sharing=true`. `up` adds it to a
+namespace that it has created, unless the label has another value. In any other namespace, an administrator must add it.
 
 ### Restart policies
 

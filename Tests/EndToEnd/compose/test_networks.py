@@ -40,6 +40,24 @@ class Networks(ProjectCase):
         self.assertEqual(self.compose("run", "--rm", "-T", "web", "wget", "-qO-", "172.28.0.2", input="").stdout, "shop\n")
         self.assertIn("used by more than one", self.refusal("up", "-d", "--scale", "web=2"))
 
+    def test_pods_connect_directly_only_where_the_namespace_allows_it(self):
+        label = "keelson.dev/allow-pod-sharing"
+        self.write("compose.yaml", "services: {web: {image: nginx}}")
+        self.compose("up", "-d")
+        pod = self.pod("web")
+        for annotation in "private-addresses=172.28.0.2/24", "join-network=a", "join-pid=a", "join-ipc=a":
+            for command in ["annotate", "pod", pod], ["run", "new", "--image=busybox", "--annotations"]:
+                self.assertIn(label, self.kubectl(*command, f"keelson.dev/{annotation}", check=False).stderr)
+        self.write("compose.yaml", STATIC)
+        self.kubectl("label", "namespace", "shop", f"{label}=false")
+        self.assertIn(label, self.refusal("up", "-d"))
+        self.assertEqual(self.pod("web"), pod)
+        self.kubectl("label", "namespace", "shop", f"{label}-")
+        self.compose("up", "-d", "client")
+        # The pods that exist must remain deletable.
+        self.kubectl("label", "namespace", "shop", f"{label}-")
+        self.assertIn(label, self.refusal("-p", "default", "up", "-d"))
+
     def test_a_subnet_cannot_hide_the_dns_server(self):
         self.write("compose.yaml", STATIC.replace("172.28.", "10.96.").replace("/29", "/24"))
         self.assertIn("contains the cluster address 10.96.0.10", self.refusal("up", "-d", "client"))
@@ -55,6 +73,9 @@ class Networks(ProjectCase):
             self.shell("vpn", "echo nameserver 127.0.0.1 > /etc/resolv.conf; touch /dev/shm/mark")
             self.assertEqual(self.shell("tool", identity), self.shell("vpn", identity), step)
             self.assertEqual(self.fetch("tool", "127.0.0.1"), "nginx-ok")
+        started = self.shell("web", "cut -d' ' -f22 /proc/1/stat")
+        self.compose("restart", "--no-deps", "vpn")
+        self.assertEqual(self.shell("web", "cut -d' ' -f22 /proc/1/stat"), started)
         self.assertIn("other_vpn: it is not running", self.refusal("-p", "other", "up", "-d", "--no-deps", "web"))
         self.compose("-p", "other", "down")
         self.compose("stop", "vpn")

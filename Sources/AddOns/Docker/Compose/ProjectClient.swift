@@ -70,10 +70,15 @@ public struct ProjectClient: Sendable {
       "namespace \(name) belongs to project \(other); choose another name with -p NAME")
   }
 
-  /// A namespace that exists is used as it is, and stays its owner's.
+  /// Creates the namespace. An existing one gains a label only if it was created for the project.
   public func makeNamespace(for translation: Translation) async throws {
-    if try await client.get(namespace.path)?.object != nil { return }
-    try await apply(translation.namespaceObject)
+    let wanted = translation.namespaceObject
+    if let found = try await client.get(namespace.path), found.object != nil {
+      guard found.label(Mark.project) == name, found.label(Mark.sharing) == nil,
+        wanted.label(Mark.sharing) != nil
+      else { return }
+    }
+    try await apply(wanted)
   }
 
   /// With `isTrial` the server only says whether it would take the object.

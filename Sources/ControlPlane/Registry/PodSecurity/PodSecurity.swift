@@ -17,6 +17,11 @@ enum PodSecurity {
     "jobs": ["spec", "template"], "cronjobs": ["spec", "jobTemplate", "spec", "template"],
   ]
 
+  /// Returns the path to the pod or pod template in an object, or nil if the kind has none.
+  static func podPath(in kind: Kind) -> [String]? {
+    kind.isCustom ? nil : kind == .pod ? [] : templatePaths[kind.plural]
+  }
+
   /// Refuses a pod that breaks the enforced standard, and a namespace with wrong labels. A workload
   /// is never refused: its pods are.
   static func judge(
@@ -29,7 +34,7 @@ enum PodSecurity {
     if kind == .namespace {
       return try judge(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
-    guard let path = kind == .pod ? [] : templatePaths[kind.plural] else { return }
+    guard let path = podPath(in: kind) else { return }
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
     let labels = SecurityLabels(
       view[ObjectKey(.namespace, name: namespace)]?.json["metadata"]?["labels"])

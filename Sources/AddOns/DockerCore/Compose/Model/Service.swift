@@ -72,6 +72,9 @@ public struct Service: Sendable {
     namespaces.dependencies.map(\.field) + (addresses?.own.map(\.field) ?? [])
   }
 
+  /// Whether the namespace must have the label `Mark.sharing`.
+  var needsSharing: Bool { !namespaces.owners.isEmpty || addresses?.annotations.isEmpty == false }
+
   /// A failed run is repeated this often, or without end if this is nil.
   var retries: Int? {
     switch restart {

@@ -21,6 +21,10 @@ public enum Mark {
   static let restartsWith = "compose.keelson.dev/restarts-with"
   /// The annotation of a workload with its service's `configurationDigest`.
   static let configuration = "compose.keelson.dev/configuration"
+  /// The label of a namespace whose pods may have static addresses and shared Linux namespaces.
+  public static let sharing = "keelson.dev/allow-pod-sharing"
+  /// The annotation of a pod that decides which replica is removed first.
+  static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
   /// The label of the pod that keeps a stopped service's files. It names the service.
   static let placeholder = "compose.keelson.dev/placeholder"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.

@@ -27,8 +27,10 @@ public struct Translation: Sendable {
   }
 
   public var namespaceObject: JSONValue {
-    ObjectAddress("v1", "Namespace", name: namespace)
-      .object(["metadata": ["labels": .dictionary(projectLabels)]])
+    var labels = projectLabels
+    if project.services.contains(where: \.needsSharing) { labels[Mark.sharing] = "true" }
+    return ObjectAddress("v1", "Namespace", name: namespace)
+      .object(["metadata": ["labels": .dictionary(labels)]])
   }
 
   /// These must be there before the first pod starts.
