@@ -58,6 +58,30 @@ class ContainerFiles(ProjectCase):
         self.compose("start")
         self.await_starts("start", job=4, server=3)
 
+    @lab.slow(30)
+    def test_scaling_down_removes_the_newest_replicas(self):
+        self.write("compose.yaml", COUNTERS)
+        pods = {}
+        for count in 1, 2, 3, 6, 3, 2, 1:
+            self.compose("up", "-d", "--scale", f"server={count}", "server")
+            lab.until(lambda count=count: len(self.pod("server").split()) == count, f"{count} replicas")
+            self.assertEqual(pods.setdefault(count, self.pod("server")), self.pod("server"))
+
+    @lab.slow(15)
+    def test_stop_does_not_lose_files_silently(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.kubectl("run", "server-stopped", "--image=busybox", "--restart=Never", "--", "true")
+        self.assertIn("not stopped", self.refusal("stop", "server"))
+        self.steps(("up -d", 1))
+        self.kubectl("delete", "pod", "server-stopped")
+        self.kubectl("create", "quota", "none", "--hard=pods=0")
+        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.pods}=2")
+        self.assertIn("within five minutes", self.refusal("stop", "server"))
+        self.kubectl("delete", "quota", "none")
+        self.compose("start")
+        self.await_starts("start", job=1, server=2)
+
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):
         self.write("compose.yaml", COUNTERS)

@@ -11,26 +11,42 @@ extension ProjectClient {
   public func stop(_ workloads: [ServiceWorkload], keepingFiles: Bool = true) async throws {
     for group in ServiceWorkload.inStartOrder(workloads.filter(\.isActive)).reversed() {
       try await concurrently(group) { workload in
-        var placeholder = keepingFiles ? workload.placeholder : .none
-        do {
-          if let placeholder { try await replace(placeholder) }
-          placeholder = .none
-        } catch let failure as APIFailure where failure.status == 403 {
-          // A quota may allow the pod only after the service's own have gone.
-        }
+        var isReserved = !keepingFiles
+        if !isReserved { isReserved = try await reserveFiles(of: workload, isStopped: false) }
         let exited = try await hold(workload)
         try await client.perform(workload.stopping(after: exited))
         _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
-        if let placeholder { try await replace(placeholder) }
+        if !isReserved { _ = try await reserveFiles(of: workload, isStopped: true) }
         tell("\(workload.name) stopped")
       }
     }
   }
 
+  /// Creates the pod that keeps a stopped service's files. Returns false if a quota may allow that
+  /// pod only after the service has stopped.
+  private func reserveFiles(of workload: ServiceWorkload, isStopped: Bool) async throws -> Bool {
+    do {
+      if let pod = workload.placeholder { try await replace(pod) }
+      return true
+    } catch let failure as APIFailure {
+      if !isStopped, failure.description.contains(bytes: "exceeded quota") { return false }
+      let state =
+        isStopped
+        ? "stopped, and loses its files outside of volumes unless you start it within five minutes"
+        : "not stopped, because it would lose its files (`compose rm --stop` discards them)"
+      throw Finding(at: workload.name, "\(state): \(failure)")
+    }
+  }
+
   /// Creates a helper pod. An interrupted command may have left one with the same name.
   func replace(_ pod: JSONValue) async throws {
-    try await remove([pod.address])
-    try await apply(pod)
+    try await removeHelper(pod.address)
+    try await client.create(pod, in: pod.address.collectionPath)
+  }
+
+  /// Deletes a helper pod, but not a user's pod of the same name.
+  func removeHelper(_ pod: ObjectAddress) async throws {
+    if try await client.get(pod.path)?.label(Mark.project) == name { try await remove([pod]) }
   }
 
   /// Restarts the services that restart with one that has started since `before` was read.
@@ -86,7 +102,7 @@ extension ProjectClient {
       try await client.perform(workload.starting)
     }
     try await reach(Goal(.started, of: workload), at: workload.name)
-    try await remove([workload.placeholderAddress])
+    try await removeHelper(workload.placeholderAddress)
   }
 
   /// Has the nodes stop the containers without restarting them, and returns their final states.

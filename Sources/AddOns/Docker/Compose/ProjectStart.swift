@@ -187,11 +187,14 @@ public struct ProjectStart: Sendable {
     let existing = workloads.first { $0.address.name == service.objectName }
     let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
     try await access.remove(rerun.filter { $0.name == service.objectName })
+    for write in existing?.preferringCurrentReplicas(to: service.replicas) ?? [] {
+      do { try await access.client.perform(write) } catch { if error.status != 404 { throw error } }
+    }
     try await access.write(
       workload: translation.controllableWorkload(of: service, filesName: name), over: existing)
     if let existing { try await access.release(existing.containers, of: existing) }
     try await reach(.started, of: service)
-    if let existing { try await access.remove([existing.placeholderAddress]) }
+    if let existing { try await access.removeHelper(existing.placeholderAddress) }
   }
 
   /// Returns the name of the existing containers' files, unless the containers are recreated.

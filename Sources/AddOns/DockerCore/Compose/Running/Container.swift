@@ -18,6 +18,7 @@ public struct Container: Hashable, Sendable {
   public let isHeld: Bool
   /// Whether the container has failed repeatedly, and the node is waiting to restart it.
   let isBackingOff: Bool
+  let hasDeletionCost: Bool
   let imageID: String
   let spec: JSONValue
   let hostAddress: String
@@ -47,6 +48,7 @@ public struct Container: Hashable, Sendable {
     restarts = Int(status["containerStatuses"]?[0]?["restartCount"]?.int64 ?? 0)
     state = Self.state(status)
     isHeld = object.annotation(ContainerControl.stopAnnotation) != nil
+    hasDeletionCost = object.annotation(Mark.deletionCost) != nil
     let own = status["containerStatuses"]?[0] ?? [:]
     (isBackingOff, imageID) = (
       own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""

@@ -25,6 +25,17 @@ extension ServiceWorkload {
     return filesName
   }
 
+  /// Returns the writes that make a Deployment remove the added replicas first, as Docker does.
+  public func preferringCurrentReplicas(to count: Int) -> [APIWrite] {
+    guard address.kind == "Deployment", count > replicas else { return [] }
+    let cost = JSONValue.string(String(Int(Int32.max) - replicas))
+    return containers.filter { !$0.hasDeletionCost }.map {
+      .patch(
+        ObjectAddress("v1", "Pod", namespace: address.namespace, name: $0.pod),
+        ["metadata": ["annotations": [Mark.deletionCost: cost]]])
+    }
+  }
+
   /// The address of a completed pod that refers to the files while the service is stopped.
   public var placeholderAddress: ObjectAddress {
     ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
