@@ -45,6 +45,11 @@ await_idle() {
   record "wait for $1" "$start" "$status" "$logs/$1"
 }
 
+install_kubernetes() {
+  [ -x .build/kubernetes/bin/kube-apiserver ] ||
+    micromamba create -y -p "$PWD/.build/kubernetes" -c conda-forge kubernetes-server=1.34 etcd
+}
+
 # Exits after a summary of under 100 lines, because a CI service may show only the end of a log.
 finish() {
   local name lines
