@@ -9958,18 +9958,20 @@ other hosts.
   ManualPage(topic: "benchmarks", aliases: ["benchmark", "figures"], chapter: "Operations", title: "Benchmarks", text: #"""
 # Benchmarks
 
-This page compares Keelson's CPU use, memory use and latency with etcd, Kubernetes and other programs. Each section gives
-the command that prints its results. Run the commands as root in a clone of the repository:
+This page compares Keelson's CPU use, memory use and latency with etcd, Kubernetes and other programs. To install those
+programs and run the benchmarks, run this command as root in a clone of the repository. It needs micromamba, and takes about
+70 minutes after the build:
 
 ```sh
-swift build -c release --product keelson
-swift run -c release storebench --members 3 --clients 128 --rounds 1
+Bench/run
 ```
 
-**Hardware.** Unless a section says otherwise, timings are from
-Keelson 0.1.5 on one virtual machine with two AMD EPYC cores (family 25, model 1),
-23 GiB of memory, an ext4 disk and Debian 12. Each is from a single run. The machine shares its host with other
-machines, so ratios are more reliable than absolute times. Servers and load generators share the two cores.
+The script contains the full command line for each section. It exits with 1 if a benchmark fails. The comparison with
+Kubernetes and the 150,000-pod cluster currently fail, because they miss the targets in their sections.
+
+**Hardware.** The results are from one run of each benchmark, with Keelson 0.1.13 on a virtual machine with two Intel Xeon
+cores at 2 GHz, 23 GiB of memory, an ext4 disk and Debian 12. The machine shares its host with other machines, so ratios
+are more reliable than absolute times. Servers and load generators share the two cores.
 
 A hollow node is a simulated node that runs no containers. PSS (proportional set size) counts shared memory once, and RSS
 (resident set size) counts it in every process.
@@ -9977,41 +9979,35 @@ A hollow node is a simulated node that runs no containers. PSS (proportional set
 ## Store compared with etcd
 
 `storebench` starts etcd and Keelson in turn on the same disk, and sends both the same load with 256-byte values. It
-fails if a value that it reads differs from the value that was written. In the following command, replace `ETCD` with
-the path of a second etcd version to compare.
-
-```sh
-swift run -c release storebench --etcd etcd,ETCD --members 3 --clients 1000 --reads read-lin --rounds 5 --window 2s
-```
+fails if a value that it reads differs from the value that was written.
 
 The table shows the CPU time of three members together, in microseconds per request, with 1,000 clients. Reads are
-linearizable. The figures are medians of five rounds, for Keelson 0.1.8 on two Intel Xeon cores at 2 GHz.
+linearizable. The figures are medians of three rounds.
 
 | Request | Keelson | etcd 3.4.23 | etcd 3.5.1 | Keelson requests/s | Best etcd requests/s |
 |---|---|---|---|---|---|
-| Put | 33 | 267 | 310 | 43,731 | 6,676 |
-| Read | 14 | 330 | 103 | 72,149 | 16,146 |
+| Put | 35 | 249 | 301 | 42,685 | 6,180 |
+| Read | 13 | 276 | 132 | 78,100 | 13,180 |
 
 Keelson's advantage is smaller with fewer clients, because it handles fewer requests in each batch. With `--clients 1`,
-Keelson 0.1.5 used about half of etcd's CPU time.
+Keelson uses about a third of etcd's CPU time.
 
-To measure JSON and authenticated requests, run
-`storebench --workloads gateway,auth --members 3 --clients 128 --reads read-lin --rounds 1 --window 2s`.
+`storebench --workloads gateway,auth` measures JSON and authenticated requests, here with 128 clients:
 
 | CPU microseconds per request | Keelson put | etcd 3.4.23 put | Keelson read | etcd 3.4.23 read |
 |---|---|---|---|---|
-| JSON gateway over HTTP/1.1 | 68 | 508 | 53 | 450 |
-| gRPC as an authenticated user | 49 | 473 | 17 | 192 |
+| JSON gateway over HTTP/1.1 | 87 | 496 | 60 | 526 |
+| gRPC as an authenticated user | 65 | 498 | 22 | 212 |
 
-`storebench --etcd etcd,ETCD --parts large` measures one member with a million keys:
+`storebench --parts large` measures one member with a million keys:
 
 | Measurement | Keelson | etcd 3.4.23 | etcd 3.5.1 |
 |---|---|---|---|
-| Seconds from `kill -9` to the first linearizable read | 1.09 | 6.00 | 6.28 |
-| RSS in MiB before the kill | 136 | 1,017 | 938 |
-| Memory to list all keys, as a multiple of the response size | 1.27 | 1.47 | 2.03 |
-| Milliseconds to read 500 keys during eight full lists, p99 | 6.2 | 200.7 | 168.8 |
-| MiB written by a compaction after 1,000 puts | under 0.1 | 23.3 | 23.1 |
+| Seconds from `kill -9` to the first linearizable read | 1.71 | 9.21 | 9.37 |
+| RSS in MiB before the kill | 139 | 1,150 | 923 |
+| Memory to list all keys, as a multiple of the response size | 1.26 | 1.88 | 1.76 |
+| Milliseconds to read 500 keys during eight full lists, p99 | 15 | 226 | 245 |
+| MiB written by a compaction after 1,000 puts | under 0.1 | 23.4 | 23.3 |
 
 Keelson stores values in memory-mapped files, so a value occupies RAM only while it is being read. With encryption at
 rest, however, a member keeps all values in RAM.
@@ -10021,50 +10017,43 @@ rest, however, a member keeps all values in RAM.
 `Bench/costbench/run` starts Keelson and Kubernetes in turn, each with three store members and simulated nodes. It sends
 both the same requests, with pod templates of 4 kB, and reads the results back. `--help` describes the workloads.
 
-```sh
-micromamba create -y -p .build/kubernetes -c conda-forge kubernetes-server=1.34 etcd
-Bench/costbench/run --kubernetes .build/kubernetes/bin --sizes 100
-```
-
 CPU time and memory cover the store and the control plane, but not the nodes. Keelson uses TLS for the store, and runs a
 standby scheduler and controller manager that load no objects. A multi-host cluster uses more, because its standbys
 keep all objects in memory. Kubernetes runs without standbys, store TLS or client rate limits.
 
-Each cell shows Keelson 0.1.8, then Kubernetes 1.34, for 100 items (pods or namespaces). The figures are medians of five
-alternating runs on two Intel Xeon cores at 2 GHz.
+Each cell shows Keelson, then Kubernetes 1.34, for 100 items (pods or namespaces).
 
 | Workload | CPU milliseconds per item | Peak PSS in MiB | Seconds |
 |---|---|---|---|
-| One Deployment behind a Service | 10.5 / 83.2 | 135 / 663 | 0.9 / 4.7 |
-| A Service and a Deployment for each pod | 36.3 / 243.8 | 173 / 781 | 3.0 / 13.3 |
-| Jobs of one pod | 30.0 / 207.2 | 165 / 745 | 2.8 / 11.6 |
-| One Indexed Job | 17.3 / 132.2 | 128 / 685 | 1.5 / 8.3 |
-| Deployments under a ResourceQuota | 13.5 / 80.0 | 139 / 667 | 1.1 / 4.3 |
-| Empty namespaces | 4.2 / 21.1 | 86 / 540 | 0.3 / 1.3 |
-| Rolling updates | 33.4 / 279.4 | 183 / 909 | 2.6 / 15.0 |
-| StatefulSets with claims | 24.5 / 275.7 | 132 / 731 | 2.4 / 15.1 |
-| Pods with ConfigMaps and Secrets | 37.9 / 235.4 | 175 / 765 | 3.3 / 13.0 |
-| A drain with disruption budgets | 24.0 / 203.9 | 171 / 808 | 3.7 / 13.1 |
-| Network policies | 18.3 / 118.6 | 146 / 687 | 1.4 / 6.6 |
-| Deleting a namespace | 9.9 / 189.0 | 167 / 792 | 0.8 / 20.4 |
+| One Deployment behind a Service | 12.2 / 76.0 | 149 / 667 | 1.0 / 4.3 |
+| A Service and a Deployment for each pod | 33.8 / 229.6 | 189 / 775 | 2.8 / 12.5 |
+| Jobs of one pod | 34.9 / 206.5 | 180 / 744 | 3.2 / 11.4 |
+| One Indexed Job | 15.8 / 127.5 | 140 / 691 | 1.3 / 7.7 |
+| Deployments under a ResourceQuota | 13.5 / 80.1 | 145 / 675 | 1.1 / 4.3 |
+| Empty namespaces | 5.0 / 25.5 | 94 / 542 | 0.4 / 1.5 |
+| Rolling updates | 41.6 / 302.1 | 192 / 896 | 3.2 / 16.1 |
+| StatefulSets with claims | 23.1 / 255.3 | 142 / 736 | 2.2 / 13.8 |
+| Pods with ConfigMaps and Secrets | 34.8 / 201.0 | 183 / 774 | 3.1 / 11.1 |
+| A drain with disruption budgets | 22.9 / 174.9 | 179 / 818 | 3.6 / 10.5 |
+| Network policies | 15.9 / 112.2 | 156 / 700 | 1.3 / 6.1 |
+| Deleting a namespace | 14.7 / 153.5 | 179 / 804 | 1.1 / 18.5 |
 
-The geometric mean of the CPU ratios is 0.13.
+The geometric mean of the CPU ratios is 0.14, and the highest is 0.20. The targets are 0.10 and one sixth.
 
 `Bench/costbench/run --sizes 100 1000` compares Keelson's cost per item at two sizes. At 1,000 items, CPU time per item is
-0.73 to 1.14 times that at 100. Memory per item falls, except for namespaces, where it rises from 31 to 42 KiB.
+0.59 to 1.05 times that at 100. Memory per item falls, except for namespaces, where it rises from 42 to 46 KiB.
 
 ### Kubernetes' published maximum
 
 `Bench/costbench/maximum.py` starts 150,000 small pods and 10,000 Services on 5,000 hollow nodes, with a store quota of
-8 GiB. It then reads, updates and deletes 20 pods per second. These results are from one run on the same two Xeon cores,
-which also run the nodes and the client.
+8 GiB. It then reads, updates and deletes 20 pods per second.
 
-| Measurement | Result |
-|---|---|
-| Time until all pods are ready | 19 minutes |
-| Peak PSS of the store and the control plane | 6.7 GiB |
-| Request latency, p50 | 15 to 19 ms |
-| Request latency, p99 | 112 to 120 ms |
+| Measurement | Result | Target |
+|---|---|---|
+| Time until all pods are ready | 15 minutes | |
+| Peak PSS of the store and the control plane | 8.0 GiB | 6 GiB |
+| Request latency, p50 | 8 to 12 ms | |
+| Request latency, p99 | 365 to 862 ms | 100 ms |
 
 ## Scheduler and large clusters
 
@@ -10072,21 +10061,21 @@ which also run the nodes and the client.
 
 | Pod constraints | 5,000 pods on 500 nodes | 50,000 pods on 5,000 nodes |
 |---|---|---|
-| None | 53 | 47 |
-| Topology spread across zones | 166 | 431 |
-| Pod anti-affinity | 214 | 393 |
+| None | 93 | 97 |
+| Topology spread across zones | 463 | 1,277 |
+| Pod anti-affinity | 508 | 1,470 |
 
 With topology spread or anti-affinity, the scheduler scores only some of the nodes (`percentageOfNodesToScore`).
 
-`controlbench --parts scale --limit 200s` runs 50,000 pods on 5,000 hollow nodes:
+`controlbench --parts scale --limit 400s` runs 50,000 pods on 5,000 hollow nodes:
 
 | Measurement | Result |
 |---|---|
-| Pods created and scheduled per second, at full load | 1,387 |
-| Scheduling latency at 500 pods per second, p50 and p99 | 13 ms and 50 ms |
-| Scheduler: CPU time and PSS | 16 s, 268 MiB |
-| Controller manager: CPU time and PSS | 51 s, 650 MiB |
-| Three store members together: CPU time and PSS | 37 s, 512 MiB |
+| Pods created and scheduled per second, at full load | 680 |
+| Scheduling latency at 500 pods per second, p50 and p99 | 418 ms and 1,510 ms |
+| Scheduler: CPU time and PSS | 31 s, 284 MiB |
+| Controller manager: CPU time and PSS | 109 s, 655 MiB |
+| Three store members together: CPU time and PSS | 83 s, 563 MiB |
 
 ## API server
 
@@ -10094,29 +10083,30 @@ With topology spread or anti-affinity, the scheduler scores only some of the nod
 
 | Measurement | Result |
 |---|---|
-| Latency of a create with one client, p50 | 2.32 ms |
-| Latency of a get with one client, p50 | 0.41 ms |
-| API server CPU time per create and per get, with one client | 0.60 ms and 0.21 ms |
-| Scaling a Deployment from 0 to 500 ready pods | 1.60 s |
-| Creating 1,000 pods with 20 clients, until all are running | 2.83 s |
-| Memory of the store and the control plane | 189 MiB PSS, 324 MiB RSS |
-| Additional memory for 500 CustomResourceDefinitions of 20 kB each | 60 MiB |
+| Latency of a create with one client, p50 | 1.82 ms |
+| Latency of a get with one client, p50 | 0.64 ms |
+| API server CPU time per create and per get, with one client | 0.60 ms and 0.27 ms |
+| Scaling a Deployment from 0 to 500 ready pods | 1.97 s |
+| Creating 1,000 pods with 20 clients, until all are running | 4.09 s |
+| Memory of the store and the control plane | 192 MiB PSS, 362 MiB RSS |
+| Additional memory for 500 CustomResourceDefinitions of 20 kB each | 59 MiB |
 
 In `python3 Bench/fairbench.py`, 500 clients repeatedly list 100,000 ConfigMaps. Under that load, requests from nodes,
-leader elections and health probes have a p99 latency of at most 39 ms.
+leader elections and health probes have a p99 latency of at most 12 ms. With protobuf lists, it is 54 ms, and the
+listing clients receive less than 1 MiB/s in the first 20 seconds, compared with 130 MiB/s of JSON.
 
 ## Cluster history
 
 `python3 Bench/historybench.py` creates and updates 50 Deployments of 10 pods, with Services and ConfigMaps, in ten pairs of
-clusters with and without the history. Raw CPU times vary by up to 44% within a pair on two shared cores. Each ratio is
+clusters with and without the history. Raw CPU times vary by up to 43% within a pair on two shared cores. Each ratio is
 therefore corrected by the CPU time of the controllers and the scheduler, which do the same work in both clusters.
 
 | Measurement | Result |
 |---|---|
-| CPU time that recording on one API server adds to the store and the control plane | Median 1.8%, at most 2.9% |
-| `keelson history` for an object with 100 versions among a million changes, including the command's start | Median 58 ms, at most 96 ms |
-| A million changes of 650-byte objects | 705 MiB on disk; 70 MiB of memory for the whole API server |
-| From `keelson up` until that history can be read | 3.9 s |
+| CPU time that recording on one API server adds to the store and the control plane | Median 3.1%, at most 10% |
+| `keelson history` for an object with 100 versions among a million changes, including the command's start | Median 71 ms, at most 74 ms |
+| A million changes of 650-byte objects | 705 MiB on disk; 71 MiB of memory for the whole API server |
+| From `keelson up` until that history can be read | 3.8 s |
 
 ## Pod startup
 
@@ -10125,10 +10115,10 @@ medians, from the create request until the pod is ready.
 
 | Measurement | Keelson | Baseline |
 |---|---|---|
-| Startup of one pod at a time | 78 ms | 50 ms for runc alone |
-| Startup of eight pods at a time | 240 ms | 197 ms for runc alone |
-| CPU time per exec probe | 3.9 ms | 30.7 ms for `runc exec` |
-| PSS of the supervisor process of one pod | 462 KiB | 400 KiB for conmon and a pause process |
+| Startup of one pod at a time | 87 ms | 53 ms for runc alone |
+| Startup of eight pods at a time | 285 ms | 219 ms for runc alone |
+| CPU time per exec probe | 4.4 ms | 33.9 ms for `runc exec` |
+| PSS of the supervisor process of one pod | 466 KiB | 404 KiB for conmon and a pause process |
 | CPU use of a node with 110 idle pods | 0.5% of one core | |
 
 ## Image pulls
@@ -10138,8 +10128,18 @@ times are medians of three pulls. The benchmark also checks that both programs u
 
 | Measurement | Keelson | containerd 1.6.20 |
 |---|---|---|
-| Elapsed time | 10.4 s | 19.0 s |
-| CPU time | 13.6 s | 20.6 s |
+| Elapsed time | 17.8 s | 31.3 s |
+| CPU time | 28.4 s | 33.1 s |
+
+## Image builds
+
+`Bench/imagebench.py` builds an image, changes a file in its last layer, and builds it again. Keelson builds in a pod and
+pushes the image, while buildah runs directly on the host.
+
+| Measurement | Keelson | buildah |
+|---|---|---|
+| First build | 21.0 s | 11.8 s |
+| Rebuild, median | 3.3 s | 0.9 s |
 
 ## Services, DNS and network policies
 
@@ -10147,12 +10147,12 @@ times are medians of three pulls. The benchmark also checks that both programs u
 
 | Measurement | Result |
 |---|---|
-| CPU time to load 1,000 and 10,000 Services | 0.07 s and 0.39 s |
-| Time to apply a replaced endpoint with 10,000 Services, p50 and p99 | 0.6 ms and 1.3 ms |
-| DNS responses per second of server CPU time | 50,227 |
-| Time to apply a label change that affects all 200 policies, p50 | 14 ms |
-| Throughput through a Service, relative to a direct connection | 1.07 |
-| Throughput with network policies, relative to none | 1.02 |
+| CPU time to load 1,000 and 10,000 Services | 0.10 s and 0.47 s |
+| Time to apply a replaced endpoint with 10,000 Services, p50 and p99 | 1.3 ms and 8.6 ms |
+| DNS responses per second of server CPU time | 36,640 |
+| Time to apply a label change that affects all 200 policies, p50 | 17 ms |
+| Throughput through a Service, relative to a direct connection | 1.02 |
+| Throughput with network policies, relative to none | 0.98 |
 
 The effect of Services and network policies on throughput is within the measurement error. Adding or removing an
 endpoint takes longer than replacing one, because the proxy must rewrite the rules of the Service.
@@ -10163,21 +10163,21 @@ Before you run the following scripts, set the environment variable `KEELSON=.bui
 
 | Command | Measurement | Result |
 |---|---|---|
-| `python3 Bench/hostbench.py 20` | Time from `keelson join` until the node is Ready, median | 0.5 s |
-| `python3 Bench/hostbench.py 20` | Time for `keelson up` to restart an existing cluster, median | 0.9 s |
-| `python3 Bench/metricsbench.py 60` | `keelson monitor` at 10,000 samples per second | 1.4% of one core, 35 MiB |
-| `python3 Bench/metricsbench.py 60` | Prometheus 2.42 with the same load | 5.3% of one core, 79 MiB |
+| `python3 Bench/hostbench.py 20` | Time from `keelson join` until the node is Ready, median | 1.1 s |
+| `python3 Bench/hostbench.py 20` | Time for `keelson up` to restart an existing cluster, median | 1.4 s |
+| `python3 Bench/metricsbench.py 60` | `keelson monitor` at 10,000 samples per second | 1.9% of one core, 38 MiB |
+| `python3 Bench/metricsbench.py 60` | Prometheus 2.42 with the same load | 7.1% of one core, 83 MiB |
 
 ## Results of long-running tests
 
-Run each of these tests with `Tests/EndToEnd/run --whole TEST`.
+These results are not from `Bench/run`. Run each test with `Tests/EndToEnd/run --whole TEST`.
 
 | Test | Measurement | Result |
 |---|---|---|
-| `rollouts/test_figures` | Requests out of 10,000 that reach a canary with the weights 5 and 25 | 522 and 2,512 |
-| `network/cluster/test_ingress` | Failed requests during 100 Ingress changes | 0 of 10,576 |
+| `rollouts/test_figures` | Requests out of 10,000 that reach a canary with the weights 5 and 25 | 509 and 2,502 |
+| `network/cluster/test_ingress` | Failed requests during 100 Ingress changes | 0 of 12,751 |
 | `microservices/survival` | Successful requests among 200 Services, while 200 pods are killed in ten minutes | 99.99% |
-| `compose/test_corpus` | Valid Compose files from the docker-compose test suite that start with the busybox image | 96 of 116 |
+| `compose/test_corpus` | Valid Compose files from the docker-compose test suite that start with the busybox image | 97 of 116 |
 | `offers/test_fairness` | Dominant resource shares of two Mesos frameworks, where 2/3 each is fair | 0.66 and 0.66 |
 
 ## Other benchmarks
