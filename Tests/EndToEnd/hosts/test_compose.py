@@ -40,7 +40,7 @@ configs:
 networks: {default: {ipam: {config: [{subnet: 172.28.0.0/24}]}}}
 volumes: {rows: }
 """
-ORDER = "curl -sm 10 127.0.0.1:8080/cgi-bin/order"
+ORDERS = "127.0.0.1:8080/cgi-bin/order?[1-20]"
 
 
 @lab.slow(80)
@@ -60,7 +60,9 @@ class PowerLoss(machines.Case):
         compose("up --wait")
         compose("exec -T -u 0 web sh -c 'echo kept > /note'")
         for total in 20, 40:
-            self.assertEqual(host.run(f"for i in $(seq 20); do {ORDER}; done").count("INSERT 0 1"), 20)
+            # The machine itself may have no curl.
+            responses = lab.run("nsenter", f"--target={host.pid}", "--net", "curl", "-sm10", ORDERS).stdout
+            self.assertEqual(responses.count("INSERT 0 1"), 20)
             host.power_off()
             host.power_on()
             host.run("keelson up")
