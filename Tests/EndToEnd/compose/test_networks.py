@@ -53,7 +53,7 @@ class Networks(ProjectCase):
         self.assertIn(label, self.refusal("up", "-d"))
         self.assertEqual(self.pod("web"), pod)
         self.kubectl("label", "namespace", "shop", f"{label}-")
-        self.compose("up", "-d", "client")
+        self.assertIn("NetworkPolicies do not apply", self.compose("up", "-d", "client").stderr)
         # The pods that exist must remain deletable.
         self.kubectl("label", "namespace", "shop", f"{label}-")
         self.assertIn(label, self.refusal("-p", "default", "up", "-d"))

@@ -79,6 +79,10 @@ public struct ProjectClient: Sendable {
       else { return }
     }
     try await apply(wanted)
+    guard wanted.label(Mark.sharing) != nil else { return }
+    tell(
+      "warning: NetworkPolicies do not apply to static addresses or shared namespaces; "
+        + "namespace \(name) now allows both with the label \(Mark.sharing)")
   }
 
   /// With `isTrial` the server only says whether it would take the object.
