@@ -89,6 +89,10 @@ class Shop(page_rig.BrowserCase):
         script = Path(__file__).with_name("page_layouts.js").read_text()
         self.assertEqual(self.page.evaluate(script), [])
 
+    def test_gradual_lists_reach_their_description_in_bounded_steps(self):
+        script = Path(__file__).with_name("page_rendering.js").read_text()
+        self.assertEqual(self.page.evaluate(script), [])
+
     def test_pods_stand_on_their_nodes(self):
         self.show("pods")
         card = f".node:has([data-item='Node//{self.get('db-0')['spec']['nodeName']}'])"

@@ -126,18 +126,20 @@ export function pause(milliseconds) {
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS = new Set(["svg", "g", "path"]);
 const TEXT = "#text";
-/** Once a pass has made this many nodes, it leaves the rest of gradual lists to the next. */
-const NEW_NODES_MAX = 200;
+/** Once a pass has changed this many nodes, it leaves the rest of gradual lists to the next. */
+const CHANGED_NODES_MAX = 200;
 
 /** Maps each node to the description that it shows. */
 const shown = new WeakMap();
+/** The elements that contain a gradual list with changes left. */
+const unfinished = new WeakSet();
 
 /**
  * Describes an element, as in `h("a.button", { href }, "Logs")`.
  *
  * Besides attributes, `props` may hold handlers such as `onclick`, `style` as an object, a `key`
  * that identifies the element among its siblings, and `drawn`, which gets the finished element.
- * With `isGradual`, a long list of children may appear over several frames.
+ * With `isGradual`, a long list of children may appear or change over several frames.
  * Children that are null, undefined, false or empty are left out, and arrays are flattened.
  */
 export function h(selector, props, ...children) {
@@ -149,12 +151,16 @@ export function h(selector, props, ...children) {
   return { tag, key: identity, drawn, isGradual, attributes, children: described(children) };
 }
 
-/** Makes the children of `parent` match these descriptions. Returns false if some are left. */
-export function render(parent, ...children) {
-  const pass = { callbacks: [], newNodes: 0, isComplete: true };
-  updateChildren(parent, { children: described(children) }, pass);
+/**
+ * Makes the content of `parent` match a description.
+ *
+ * Returns false if changes are left. Another call with the same description continues with them.
+ */
+export function render(parent, content) {
+  const pass = { callbacks: [], changedNodes: 0 };
+  const isComplete = updateChildren(parent, { children: described([content]) }, pass);
   for (const callback of pass.callbacks) callback();
-  return pass.isComplete;
+  return isComplete;
 }
 
 function described(children) {
@@ -165,46 +171,68 @@ function described(children) {
 }
 
 function updateChildren(parent, { children, isGradual }, pass) {
-  if (children.length === 0 && !parent.firstChild) return;
-  const unused = Map.groupBy(parent.childNodes, (node) => shown.get(node)?.key);
+  const kept = keepNodes(parent, children);
+  let next = parent.firstChild;
+  let isComplete = true;
+  for (let index = 0; index < children.length; index += 1) {
+    let node = kept[index];
+    if (shown.get(node) !== children[index] || unfinished.has(node)) {
+      if (isGradual && pass.changedNodes >= CHANGED_NODES_MAX) return false;
+      node ??= create(children[index]);
+      if (!update(node, children[index], pass)) isComplete = false;
+    }
+    if (node === next) next = next.nextSibling;
+    else parent.insertBefore(node, next);
+  }
+  return isComplete;
+}
+
+/** Returns the existing node for each description, if it has one, and removes all other nodes. */
+function keepNodes(parent, children) {
+  const nodes = [];
+  for (let node = parent.firstChild; node; node = node.nextSibling) nodes.push(node);
+  const keyOf = (node) => shown.get(node)?.key;
+  // Most lists are unchanged or only grow, and need no index.
+  const isInPlace = (node, index) => index < children.length && keyOf(node) === children[index].key;
+  if (nodes.every(isInPlace)) return nodes;
+  const unused = Map.groupBy(nodes, keyOf);
   const kept = children.map((child) => unused.get(child.key)?.shift());
   // Removing comes first, so that the remaining nodes need not move. A moved node loses the focus.
   for (const node of [...unused.values()].flat()) node.remove();
-  let next = parent.firstChild;
-  children.forEach((child, index) => {
-    if (!kept[index] && isGradual && pass.newNodes >= NEW_NODES_MAX) {
-      pass.isComplete = false;
-      return;
-    }
-    const node = kept[index] ?? create(child, pass);
-    update(node, child, pass);
-    if (node === next) next = next.nextSibling;
-    else parent.insertBefore(node, next);
-  });
+  return kept;
 }
 
-function create({ key, tag }, pass) {
-  pass.newNodes += 1;
+function create({ key, tag }) {
   if (key === TEXT) return document.createTextNode("");
   if (SVG_TAGS.has(tag)) return document.createElementNS(SVG_NAMESPACE, tag);
   return document.createElement(tag);
 }
 
+/** Makes a node match its description. Returns false if changes are left. */
 function update(node, description, pass) {
   const old = shown.get(node);
-  if (old === description) return;
   shown.set(node, description);
   if (description.key === TEXT) {
-    if (old?.text !== description.text) node.data = description.text;
-    return;
+    if (old?.text === description.text) return true;
+    node.data = description.text;
+    pass.changedNodes += 1;
+    return true;
   }
   // A select needs its options before it can take a value.
-  updateChildren(node, description, pass);
+  const isComplete = updateChildren(node, description, pass);
+  if (isComplete) unfinished.delete(node);
+  else unfinished.add(node);
+  let isChanged = !old;
   for (const name in { ...old?.attributes, ...description.attributes }) {
     const value = description.attributes[name];
-    if (value !== old?.attributes[name]) setAttribute(node, name, value);
+    if (value === old?.attributes[name]) continue;
+    setAttribute(node, name, value);
+    // Every description has new handlers, and they cost no layout.
+    isChanged ||= typeof value !== "function";
   }
+  if (isChanged) pass.changedNodes += 1;
   if (description.drawn) pass.callbacks.push(() => description.drawn(node, { isNew: !old }));
+  return isComplete;
 }
 
 function setAttribute(element, name, value) {
@@ -275,13 +303,16 @@ import { render } from "./dom.js";
 const GATHER_MILLISECONDS = 80;
 /** An unused source is kept for this long, so that going back to a view is instant. */
 const LINGER_MILLISECONDS = 5000;
+/** The longest wait for a frame. A hidden tab has none. */
+const FRAME_TIMEOUT_MILLISECONDS = 250;
 
 const sources = new Map();
 const used = new Set();
 let describe = () => null;
 let drawnAt = 0;
 let timer = null;
-let continuation = null;
+let frameRequest = null;
+let isOutdated = false;
 
 /** Stops all sources, and from now on draws what `view` returns. */
 export function show(view) {
@@ -320,23 +351,41 @@ export function usedSources() {
 
 /** Asks for a drawing soon. Sources call this after each change. */
 export function redraw() {
-  timer ??= setTimeout(draw, drawnAt + GATHER_MILLISECONDS - performance.now());
+  isOutdated = true;
+  timer ??= setTimeout(() => afterFrame(draw), drawnAt + GATHER_MILLISECONDS - performance.now());
 }
 
-function drawAfterFrame() {
+/** Runs a step after the next frame, so that no frame waits for two steps. */
+function afterFrame(step) {
+  cancelStep();
+  timer = setTimeout(step, FRAME_TIMEOUT_MILLISECONDS);
+  frameRequest = requestAnimationFrame(() => {
+    clearTimeout(timer);
+    timer = setTimeout(step);
+  });
+}
+
+function cancelStep() {
+  cancelAnimationFrame(frameRequest);
   clearTimeout(timer);
-  timer = setTimeout(draw);
+  timer = null;
+}
+
+/** Renders a description over as many frames as it needs. Changes of sources wait for the end. */
+function renderInSteps(description) {
+  cancelStep();
+  const isComplete = render(document.getElementById("root"), description);
+  if (!isComplete) afterFrame(() => renderInSteps(description));
+  else if (isOutdated) redraw();
 }
 
 /** Draws at once, as an answer to the user. */
 export function draw() {
-  clearTimeout(timer);
-  timer = null;
+  cancelStep();
+  isOutdated = false;
   drawnAt = performance.now();
   used.clear();
-  cancelAnimationFrame(continuation);
-  const isComplete = render(document.getElementById("root"), describe());
-  if (!isComplete) continuation = requestAnimationFrame(drawAfterFrame);
+  renderInSteps(describe());
   for (const [key, { controller, usedAt }] of sources) {
     if (drawnAt - usedAt <= LINGER_MILLISECONDS) continue;
     controller.abort();
@@ -423,6 +472,31 @@ listenToKeyboard();
 listenForTooltips();
 readRoute();
 start();
+
+"""##,
+  "/page/model/cache.js": ##"""
+// @ts-check
+// Caches values derived from API objects. A watch replaces objects, and never modifies them.
+
+/**
+ * Returns a function that calls `compute` once for each object.
+ * @template {object} Key
+ * @template Value
+ * @param {(object: Key) => Value} compute
+ * @returns {(object: Key) => Value}
+ */
+export function cachedPerObject(compute) {
+  /** @type {WeakMap<Key, Value>} */
+  const values = new WeakMap();
+  return (object) => {
+    let value = values.get(object);
+    if (value === undefined) {
+      value = compute(object);
+      values.set(object, value);
+    }
+    return value;
+  };
+}
 
 """##,
   "/page/model/calls.js": ##"""
@@ -609,6 +683,7 @@ export function dependenciesOf(source, targets) {
 //
 // The tones are `good`, `wait` (on its way), `bad` (needs help) and `idle` (nothing to do).
 
+import { cachedPerObject } from "./cache.js";
 import { conditionOf, containerStatusesOf } from "./objects.js";
 
 const USUAL_WAITS = ["ContainerCreating", "PodInitializing"];
@@ -628,10 +703,10 @@ const JUDGES = {
   Service: serviceHealth,
 };
 
-export function healthOf(object) {
+export const healthOf = cachedPerObject((object) => {
   if (object.metadata.deletionTimestamp) return health("wait", "Terminating");
   return JUDGES[object.kind]?.(object) ?? health("good", "Active");
-}
+});
 
 /** Judges a workload with its pods: one that waits for a failing pod needs help itself. */
 export function healthWithPods(workload, pods) {
@@ -2142,6 +2217,7 @@ function place(tooltip, cell) {
 import { isOutage, reasonOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { go, passesFilter, route } from "../core/route.js";
+import { cachedPerObject } from "../model/cache.js";
 import { healthOf } from "../model/health.js";
 import { grouped, percent } from "../model/numbers.js";
 import { pairsOf, qualifiedName, referenceTo } from "../model/objects.js";
@@ -2149,7 +2225,7 @@ import { pairsOf, qualifiedName, referenceTo } from "../model/objects.js";
 const PICKER_ENTRIES_MAX = 150;
 
 /** Pods come in thousands, and a description that is used again costs nothing to draw. */
-const cells = new WeakMap();
+const cellOf = cachedPerObject((pod) => ({ reference: referenceTo(pod) }));
 
 /** Draws an outline from SVG path data on a grid of 20 by 20. */
 export function icon(d) {
@@ -2243,11 +2319,13 @@ export function omitted(count, advice = "Use the filter or select a namespace.")
 
 /** Tells whether the filter finds an object by its name, labels, node or state. */
 export function matchesFilter(object) {
-  if (!route.filter) return true;
-  const labels = pairsOf(object.metadata.labels);
-  const { word } = healthOf(object);
-  return passesFilter(qualifiedName(object), object.spec?.nodeName, word, ...labels);
+  return !route.filter || passesFilter(searchTextOf(object));
 }
+
+const searchTextOf = cachedPerObject((object) => {
+  const labels = pairsOf(object.metadata.labels);
+  return [qualifiedName(object), object.spec?.nodeName, healthOf(object).word, ...labels].join(" ");
+});
 
 /** Returns the props of a button that opens an object's details, and that arrow keys reach. */
 export function inspecting(object) {
@@ -2266,12 +2344,14 @@ export function objectLink(object, label = object.metadata.name) {
 
 /** Shows a pod as a small square. Arrow keys reach it, and Tab passes it by. */
 export function podCell(pod, { tone, word } = healthOf(pod)) {
-  const look = `${tone} ${word} ${route.inspect === referenceTo(pod)}`;
-  if (cells.get(pod)?.look !== look) {
+  const cell = cellOf(pod);
+  const isCurrent = route.inspect === cell.reference;
+  if (cell.tone !== tone || cell.word !== word || cell.isCurrent !== isCurrent) {
     const props = { class: tone, tabindex: -1, "aria-label": `${qualifiedName(pod)}\n${word}` };
-    cells.set(pod, { look, description: h("button.cell", { ...inspecting(pod), ...props }) });
+    const description = h("button.cell", { ...inspecting(pod), ...props });
+    Object.assign(cell, { tone, word, isCurrent, description });
   }
-  return cells.get(pod).description;
+  return cell.description;
 }
 
 /** Lists entries with `id`, `name`, `note` and `tone`, and sets the parameter `of` to one id. */

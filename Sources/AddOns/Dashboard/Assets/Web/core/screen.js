@@ -9,13 +9,16 @@ import { render } from "./dom.js";
 const GATHER_MILLISECONDS = 80;
 /** An unused source is kept for this long, so that going back to a view is instant. */
 const LINGER_MILLISECONDS = 5000;
+/** The longest wait for a frame. A hidden tab has none. */
+const FRAME_TIMEOUT_MILLISECONDS = 250;
 
 const sources = new Map();
 const used = new Set();
 let describe = () => null;
 let drawnAt = 0;
 let timer = null;
-let continuation = null;
+let frameRequest = null;
+let isOutdated = false;
 
 /** Stops all sources, and from now on draws what `view` returns. */
 export function show(view) {
@@ -54,23 +57,41 @@ export function usedSources() {
 
 /** Asks for a drawing soon. Sources call this after each change. */
 export function redraw() {
-  timer ??= setTimeout(draw, drawnAt + GATHER_MILLISECONDS - performance.now());
+  isOutdated = true;
+  timer ??= setTimeout(() => afterFrame(draw), drawnAt + GATHER_MILLISECONDS - performance.now());
 }
 
-function drawAfterFrame() {
+/** Runs a step after the next frame, so that no frame waits for two steps. */
+function afterFrame(step) {
+  cancelStep();
+  timer = setTimeout(step, FRAME_TIMEOUT_MILLISECONDS);
+  frameRequest = requestAnimationFrame(() => {
+    clearTimeout(timer);
+    timer = setTimeout(step);
+  });
+}
+
+function cancelStep() {
+  cancelAnimationFrame(frameRequest);
   clearTimeout(timer);
-  timer = setTimeout(draw);
+  timer = null;
+}
+
+/** Renders a description over as many frames as it needs. Changes of sources wait for the end. */
+function renderInSteps(description) {
+  cancelStep();
+  const isComplete = render(document.getElementById("root"), description);
+  if (!isComplete) afterFrame(() => renderInSteps(description));
+  else if (isOutdated) redraw();
 }
 
 /** Draws at once, as an answer to the user. */
 export function draw() {
-  clearTimeout(timer);
-  timer = null;
+  cancelStep();
+  isOutdated = false;
   drawnAt = performance.now();
   used.clear();
-  cancelAnimationFrame(continuation);
-  const isComplete = render(document.getElementById("root"), describe());
-  if (!isComplete) continuation = requestAnimationFrame(drawAfterFrame);
+  renderInSteps(describe());
   for (const [key, { controller, usedAt }] of sources) {
     if (drawnAt - usedAt <= LINGER_MILLISECONDS) continue;
     controller.abort();

@@ -2,6 +2,7 @@
 //
 // The tones are `good`, `wait` (on its way), `bad` (needs help) and `idle` (nothing to do).
 
+import { cachedPerObject } from "./cache.js";
 import { conditionOf, containerStatusesOf } from "./objects.js";
 
 const USUAL_WAITS = ["ContainerCreating", "PodInitializing"];
@@ -21,10 +22,10 @@ const JUDGES = {
   Service: serviceHealth,
 };
 
-export function healthOf(object) {
+export const healthOf = cachedPerObject((object) => {
   if (object.metadata.deletionTimestamp) return health("wait", "Terminating");
   return JUDGES[object.kind]?.(object) ?? health("good", "Active");
-}
+});
 
 /** Judges a workload with its pods: one that waits for a failing pod needs help itself. */
 export function healthWithPods(workload, pods) {

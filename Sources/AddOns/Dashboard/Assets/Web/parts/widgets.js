@@ -3,6 +3,7 @@
 import { isOutage, reasonOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { go, passesFilter, route } from "../core/route.js";
+import { cachedPerObject } from "../model/cache.js";
 import { healthOf } from "../model/health.js";
 import { grouped, percent } from "../model/numbers.js";
 import { pairsOf, qualifiedName, referenceTo } from "../model/objects.js";
@@ -10,7 +11,7 @@ import { pairsOf, qualifiedName, referenceTo } from "../model/objects.js";
 const PICKER_ENTRIES_MAX = 150;
 
 /** Pods come in thousands, and a description that is used again costs nothing to draw. */
-const cells = new WeakMap();
+const cellOf = cachedPerObject((pod) => ({ reference: referenceTo(pod) }));
 
 /** Draws an outline from SVG path data on a grid of 20 by 20. */
 export function icon(d) {
@@ -104,11 +105,13 @@ export function omitted(count, advice = "Use the filter or select a namespace.")
 
 /** Tells whether the filter finds an object by its name, labels, node or state. */
 export function matchesFilter(object) {
-  if (!route.filter) return true;
-  const labels = pairsOf(object.metadata.labels);
-  const { word } = healthOf(object);
-  return passesFilter(qualifiedName(object), object.spec?.nodeName, word, ...labels);
+  return !route.filter || passesFilter(searchTextOf(object));
 }
+
+const searchTextOf = cachedPerObject((object) => {
+  const labels = pairsOf(object.metadata.labels);
+  return [qualifiedName(object), object.spec?.nodeName, healthOf(object).word, ...labels].join(" ");
+});
 
 /** Returns the props of a button that opens an object's details, and that arrow keys reach. */
 export function inspecting(object) {
@@ -127,12 +130,14 @@ export function objectLink(object, label = object.metadata.name) {
 
 /** Shows a pod as a small square. Arrow keys reach it, and Tab passes it by. */
 export function podCell(pod, { tone, word } = healthOf(pod)) {
-  const look = `${tone} ${word} ${route.inspect === referenceTo(pod)}`;
-  if (cells.get(pod)?.look !== look) {
+  const cell = cellOf(pod);
+  const isCurrent = route.inspect === cell.reference;
+  if (cell.tone !== tone || cell.word !== word || cell.isCurrent !== isCurrent) {
     const props = { class: tone, tabindex: -1, "aria-label": `${qualifiedName(pod)}\n${word}` };
-    cells.set(pod, { look, description: h("button.cell", { ...inspecting(pod), ...props }) });
+    const description = h("button.cell", { ...inspecting(pod), ...props });
+    Object.assign(cell, { tone, word, isCurrent, description });
   }
-  return cells.get(pod).description;
+  return cell.description;
 }
 
 /** Lists entries with `id`, `name`, `note` and `tone`, and sets the parameter `of` to one id. */
