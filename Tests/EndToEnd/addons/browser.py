@@ -43,11 +43,12 @@ class Browser:
         profile = tempfile.mkdtemp(prefix="chromium-", dir=lab.SCRATCH)
         self.log = f"{profile}/log"
         # Chromium speaks on the descriptors 3 and 4. Its sandbox does not work for root.
+        # Without --kiosk, it draws an invisible toolbar after each change of the address.
         with open(self.log, "w") as log:
             self.process = subprocess.Popen(
                 ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >&2', "sh", "--headless",
                  "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
-                 "--disable-background-networking", "--disable-extensions",
+                 "--disable-background-networking", "--disable-extensions", "--kiosk",
                  "--remote-debugging-pipe", f"--user-data-dir={profile}",
                  f"--ignore-certificate-errors-spki-list={self.trusted_key}", "about:blank"],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, start_new_session=True)
@@ -64,6 +65,15 @@ class Browser:
         with self.process, contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)
             self.reader.join()
+
+    def prioritize(self):
+        """Gives chromium the processors before the cluster, as on a user's separate computer.
+
+        A kernel with autogroups otherwise gives each daemon as much time as the whole browser.
+        """
+        with contextlib.suppress(FileNotFoundError):
+            with open(f"/proc/{self.process.pid}/autogroup", "r+") as group:
+                group.write("-20")
 
     def read_messages(self):
         rest = b""

@@ -61,6 +61,8 @@ class Crowd(page_rig.BrowserCase):
         self.addCleanup(self.delete, name)
 
     def test_no_frame_is_long(self):
+        if lab.WHOLE:
+            self.page.prioritize()
         self.show("store")
         self.page.wait("td")
         link = self.link()
