@@ -28,6 +28,10 @@ import Testing
     #expect(WorkloadSimulation.run(story: PreemptionStory.name, seed: 10691).violations == [])
   }
 
+  @Test func `an add-on's controller waits for its custom resource definition`() {
+    #expect(WorkloadSimulation.run(story: CanaryStory.name, seed: 3379).violations == [])
+  }
+
   @Test func `fails for all that did not happen`() {
     let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
       (plan.faultTime, plan.settlingTime) = (.seconds(1), .seconds(10))

@@ -28,6 +28,11 @@ struct SimulatedController<Decisions: Controller & Sendable>: Reconciler {
   }
 
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    // A real controller starts only after it has listed all its collections.
+    for collection in decisions.collections
+    where view.types.keptKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {
+      return Plan(lookAgain: .milliseconds(100))
+    }
     var (decisions, visible) = (decisions, view)
     if context.plantedBug.is(.podsBeforeWeights), case .key(.object(let key)) = key,
       key.kind != .service
