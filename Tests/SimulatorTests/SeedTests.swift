@@ -49,6 +49,10 @@ import Testing
     #expect(reports.contains { $0.terms > 1 })
   }
 
+  @Test func `retry a write at a member that has not seen authentication enabled`() {
+    #expect(Simulation.runAccess(seed: 788).violations == [])
+  }
+
   @Test(arguments: [UInt64(3), 7, 30])
   func `replay exactly`(seed: UInt64) {
     #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))

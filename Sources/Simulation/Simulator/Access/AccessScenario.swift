@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import KVStore
 import Protobuf
+import Raft
 import StoreServerCore
 
 /// Users and locks under faults: no two clients hold a lock at once, and a permission stays
@@ -12,6 +13,8 @@ final class AccessScenario {
   /// The keys whose permission was revoked, with every outcome known.
   private var revokedKeys: [Bytes] = []
   private var keyCount = 0
+  /// The highest applied index when authentication was enabled.
+  private var enabledIndex: LogIndex?
   private var leaseCount: Int64 = 0
   /// The last client that was granted the lock, and until when it may rely on that.
   private var holder: (lease: Int64, until: Instant)?
@@ -58,6 +61,7 @@ final class AccessScenario {
       (.authEnable, AuthEnableRequest()),
     ]
     guard step < steps.count else {
+      enabledIndex = appliedIndexes.max()
       grantAndRevoke()
       for _ in 0..<2 { probe() }
       for _ in 0..<4 { contend() }
@@ -82,8 +86,16 @@ final class AccessScenario {
     }
   }
 
+  private var appliedIndexes: [LogIndex] {
+    world.hosts.compactMap { $0.member?.figures.appliedIndex }
+  }
+
   private func use(_ key: Bytes) {
+    // A member that has not yet seen authentication enabled ignores tokens. The write is then
+    // refused with an error that both etcd's client and ours retry.
+    let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
+      if status == .userNameEmpty, mayIgnoreToken { return use(key) }
       if status != .ok, status.code != 14 {
         world.violations.append("a put of \(key), which is permitted, ends with \(status)")
       }
