@@ -56,6 +56,15 @@ class Tools(page_rig.BrowserCase):
         self.assertEqual(yaml.safe_load(self.page.each(".yaml")[0]), json.loads(self.kubectl("get", "cm/notes", "-ojson").stdout))
         self.look("yaml")
 
+    def test_the_focus_stays_on_its_object_when_a_row_is_removed(self):
+        self.kubectl("create", "configmap", "a-first")
+        self.show("resources", resource="configmaps")
+        self.page.wait("td", "a-first")
+        self.page.evaluate("document.querySelector('[data-item$=notes]').focus()")
+        self.kubectl("delete", "configmap", "a-first")
+        self.page.wait_count("[data-item$=a-first]", 0)
+        self.assertEqual(self.page.evaluate("document.activeElement.textContent"), "notes")
+
     def test_a_shell_edits_a_file(self):
         self.show("shell", of=f"Pod/{self.namespace}/box")
         self.page.click("button", "Connect")

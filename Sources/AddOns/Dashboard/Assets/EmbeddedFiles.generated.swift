@@ -2202,8 +2202,8 @@ export function listenForTooltips() {
 
 function place(tooltip, cell) {
   tooltip.hidden = !cell;
+  tooltip.textContent = cell?.ariaLabel ?? "";
   if (!cell) return;
-  tooltip.textContent = cell.ariaLabel;
   const { left, top } = cell.getBoundingClientRect();
   const leftMax = window.innerWidth - tooltip.offsetWidth - MARGIN_PIXELS;
   tooltip.style.left = `${Math.min(left, leftMax)}px`;
@@ -2285,9 +2285,11 @@ export function searchField(name, label, value, verb) {
 /** Shows rows of cells under these titles. On a phone each row becomes a list. */
 export function table(titles, rows) {
   const cell = (content, column) => h("td", { "data-title": titles[column] }, content);
+  // The focus must stay on an object's link when other rows come and go.
+  const keyOf = (row) => row.map((content) => content?.attributes?.["data-item"]).join("");
   return h("table.card", {},
     h("thead", {}, h("tr", {}, titles.map((title) => h("th", {}, title)))),
-    h("tbody", {}, rows.map((row) => h("tr", {}, row.map(cell)))));
+    h("tbody", {}, rows.map((row) => h("tr", { key: keyOf(row) }, row.map(cell)))));
 }
 
 export function notice(title, text, command) {

@@ -16,8 +16,8 @@ export function listenForTooltips() {
 
 function place(tooltip, cell) {
   tooltip.hidden = !cell;
+  tooltip.textContent = cell?.ariaLabel ?? "";
   if (!cell) return;
-  tooltip.textContent = cell.ariaLabel;
   const { left, top } = cell.getBoundingClientRect();
   const leftMax = window.innerWidth - tooltip.offsetWidth - MARGIN_PIXELS;
   tooltip.style.left = `${Math.min(left, leftMax)}px`;
