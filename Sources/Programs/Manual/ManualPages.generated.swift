@@ -227,7 +227,7 @@ binary to remove its pods, mounts and firewall rules. If you started node agents
 | Command | Effect |
 |---|---|
 | `apt-get remove keelson` | Stops and disables the units, and stops the cluster in `/var/lib/keelson`. Keeps all data. |
-| `apt-get purge keelson` | Also deletes that cluster's store data and private keys, `/etc/default/keelson` and `/etc/keelson/*.conf`. Keeps volumes, add-on data and backups, and prints their paths. |
+| `apt-get purge keelson` | Also deletes that cluster's store data, history and private keys, `/etc/default/keelson` and `/etc/keelson/*.conf`. Keeps volumes, add-on data and backups, and prints their paths. |
 
 `apt-get purge` fails while anything is mounted inside `/var/lib/keelson`. If you installed from the archive, stop the
 cluster and delete the unpacked files, which `tar -tf` lists.
@@ -9492,7 +9492,7 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 
 - The dashboard requires a browser released in mid-2024 or later, and is tested only in Chromium. The connection to the
   API server must use HTTP/2, including through any proxy.
-- The dashboard shows at most 5,000 pods, 150 objects in the Topology view, and 20 objects in the Why view. It reports
+- The dashboard shows at most 5,000 pods, 150 objects in the Topology view, 300 in Resources, and 20 in Why. It reports
   how many items are omitted.
 - The Logs view initially loads 500 lines and keeps at most 2,000. Lines are truncated to 4,000 characters.
 - The rollout timeline omits pods that were deleted while the dashboard was closed. The timeline shows only the latest
@@ -11424,6 +11424,7 @@ removes the entire project.
 As in Docker, a container keeps its own files through a stop, a restart, a crash and a reboot, until you remove or
 recreate it. The node stores them in `container-files` in its data directory, and deletes them five to six minutes after
 the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
+That pod is deleted only after the service has started, so a `count/pods` quota needs room for both.
 
 `up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
 has a static address on its network. Scaling down removes the replicas that were added last; after a `stop`, it can remove

@@ -67,7 +67,7 @@ class ContainerFiles(ProjectCase):
             lab.until(lambda count=count: len(self.pod("server").split()) == count, f"{count} replicas")
             self.assertEqual(pods.setdefault(count, self.pod("server")), self.pod("server"))
 
-    @lab.slow(15)
+    @lab.slow(30)
     def test_stop_does_not_lose_files_silently(self):
         self.write("compose.yaml", COUNTERS)
         self.steps(("up -d", 1))
@@ -77,10 +77,37 @@ class ContainerFiles(ProjectCase):
         self.kubectl("delete", "pod", "server-stopped")
         self.kubectl("create", "quota", "none", "--hard=pods=0")
         self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.pods}=2")
-        self.assertIn("within five minutes", self.refusal("stop", "server"))
+        errors = self.refusal("stop")
+        for name in "job", "server":
+            self.assertRegex(errors, f"{name}: stopped, .* within five minutes")
         self.kubectl("delete", "quota", "none")
-        self.compose("start")
-        self.await_starts("start", job=1, server=2)
+        self.compose("stop")
+        self.kubectl("get", "pods", "job-stopped", "server-stopped")
+        self.steps(("start", 2))
+
+    @lab.slow(30)
+    def test_files_stay_under_a_quota_that_is_exactly_used(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.kubectl("create", "quota", "exact", "--hard=pods=2,count/jobs.batch=1,count/deployments.apps=1")
+        self.kubectl("wait", "quota/exact", "--for=jsonpath={.status.used.pods}=2")
+        self.steps(("up -d", 1), ("stop; start", 2), ("stop; up -d", 3), ("stop; start", 4))
+        self.kubectl("delete", "quota", "exact")
+
+    def test_a_refused_start_keeps_the_job_and_its_files(self):
+        self.write("compose.yaml", COUNTERS.replace("job: *all", "job: {<<: *all, ipc: 'service:server'}"))
+        self.compose("up", "-d")
+        self.await_starts("up", job=1)
+        self.compose("stop", "job")
+        self.kubectl("label", "--overwrite", "namespace/shop", "keelson.dev/allow-pod-sharing=false")
+        self.assertIn("allow-pod-sharing", self.refusal("start", "job"))
+        self.kubectl("label", "--overwrite", "namespace/shop", "keelson.dev/allow-pod-sharing=true")
+        self.kubectl("create", "quota", "none", "--hard=count/jobs.batch=0,pods=9")
+        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.pods}=1")
+        self.assertIn("exceeded quota", self.refusal("start", "job"))
+        self.kubectl("delete", "quota", "none")
+        self.compose("start", "job")
+        self.await_starts("start", job=2)
 
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):

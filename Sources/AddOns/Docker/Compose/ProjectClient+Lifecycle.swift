@@ -7,37 +7,6 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Stops services before those that they depend on.
-  public func stop(_ workloads: [ServiceWorkload], keepingFiles: Bool = true) async throws {
-    for group in ServiceWorkload.inStartOrder(workloads.filter(\.isActive)).reversed() {
-      try await concurrently(group) { workload in
-        var isReserved = !keepingFiles
-        if !isReserved { isReserved = try await reserveFiles(of: workload, isStopped: false) }
-        let exited = try await hold(workload)
-        try await client.perform(workload.stopping(after: exited))
-        _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
-        if !isReserved { _ = try await reserveFiles(of: workload, isStopped: true) }
-        tell("\(workload.name) stopped")
-      }
-    }
-  }
-
-  /// Creates the pod that keeps a stopped service's files. Returns false if a quota may allow that
-  /// pod only after the service has stopped.
-  private func reserveFiles(of workload: ServiceWorkload, isStopped: Bool) async throws -> Bool {
-    do {
-      if let pod = workload.placeholder { try await replace(pod) }
-      return true
-    } catch let failure as APIFailure {
-      if !isStopped, failure.description.contains(bytes: "exceeded quota") { return false }
-      let state =
-        isStopped
-        ? "stopped, and loses its files outside of volumes unless you start it within five minutes"
-        : "not stopped, because it would lose its files (`compose rm --stop` discards them)"
-      throw Finding(at: workload.name, "\(state): \(failure)")
-    }
-  }
-
   /// Creates a helper pod. An interrupted command may have left one with the same name.
   func replace(_ pod: JSONValue) async throws {
     try await removeHelper(pod.address)
@@ -97,8 +66,14 @@ extension ProjectClient {
   private func start(_ workload: ServiceWorkload) async throws {
     if workload.isActive {
       try await release(workload.containers, of: workload)
+    } else if workload.isJob {
+      // Only the Job records the name of the containers' files.
+      if let reason = await refusal(of: workload.starting.body, isReplacement: true) {
+        throw Finding(at: workload.name, "not started: \(reason)")
+      }
+      try await remove([workload.address])
+      try await createAfterDeletion(workload.starting.body)
     } else {
-      if workload.isJob { try await remove([workload.address]) }
       try await client.perform(workload.starting)
     }
     try await reach(Goal(.started, of: workload), at: workload.name)
@@ -106,7 +81,7 @@ extension ProjectClient {
   }
 
   /// Has the nodes stop the containers without restarting them, and returns their final states.
-  private func hold(_ workload: ServiceWorkload) async throws -> [Container] {
+  func hold(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
       try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
     }
@@ -139,7 +114,7 @@ extension ProjectClient {
     }
   }
 
-  private func wait(
+  func wait(
     for workload: ServiceWorkload, toBe state: String, until holds: (Container) -> Bool
   ) async throws -> [Container] {
     let pods = try await client.wait(

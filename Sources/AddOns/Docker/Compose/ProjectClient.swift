@@ -96,20 +96,21 @@ public struct ProjectClient: Sendable {
 
   /// Creates the workload, or replaces a Deployment. Applying would refuse a container's port that
   /// is published twice.
-  func write(workload: JSONValue, over existing: ServiceWorkload?) async throws(APIFailure) {
+  func write(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {
-      try await client.create(workload, in: address.collectionPath)
-    } catch {
-      guard error.status == 409 else { throw error }
-      if let update = existing?.update(to: workload) {
-        try await client.perform(update)
-        return
+      if try await client.get(address.path)?.object == nil {
+        return try await createAfterDeletion(workload)
       }
-      if address.kind == "Job" { return }
-      let answer = try await client.send(
+    } catch let failure as APIFailure where failure.status == 409 {
+      // Another command has created it.
+    }
+    if let update = existing?.update(to: workload) {
+      try await client.perform(update)
+    } else if address.kind != "Job" {
+      let response = try await client.send(
         "PUT", address.path, contentType: "application/json", body: Bytes(workload.text()))
-      _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+      _ = try JSONValue(answer: response.body, status: Int(response.status.rawValue))
     }
   }
 }

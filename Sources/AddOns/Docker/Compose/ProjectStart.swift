@@ -143,14 +143,10 @@ public struct ProjectStart: Sendable {
 
   /// Asks the server before anything that runs is touched.
   private func check(_ service: Service) async throws(Finding) {
-    // Its own name may be taken by the version that runs.
-    let renamed: JSONValue = ["metadata": ["name": "compose-trial"]]
-    let trial = JSONMergePatch.apply(renamed, to: translation.workload(of: service))
-    do {
-      try await access.client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
-    } catch {
-      throw service.field.refusal(
-        "\(error)".replacing(bytes: "compose-trial", with: service.objectName))
+    let wanted = translation.workload(of: service)
+    let exists = workloads.contains { $0.address == wanted.address }
+    if let reason = await access.refusal(of: wanted, isReplacement: exists) {
+      throw service.field.refusal(reason)
     }
   }
 

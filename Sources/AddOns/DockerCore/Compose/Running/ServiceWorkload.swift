@@ -87,7 +87,10 @@ public struct ServiceWorkload: Sendable {
       return .patch(address, unmarked.merging(["spec": ["replicas": .whole(replicas)]]))
     }
     let generated: JSONValue = [
-      "labels": ["controller-uid": .null, "batch.kubernetes.io/controller-uid": .null]
+      "labels": [
+        "controller-uid": .null, "batch.kubernetes.io/controller-uid": .null,
+        "job-name": .null, "batch.kubernetes.io/job-name": .null,
+      ]
     ]
     let fields: JSONValue = [
       "metadata": [

@@ -1,0 +1,46 @@
+import Base
+import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension ProjectClient {
+  /// Returns the reason why the server would refuse a workload, after deleting the one it replaces.
+  func refusal(of workload: JSONValue, isReplacement: Bool) async -> String? {
+    // Its own name may be in use.
+    let trial = workload.merging(["metadata": ["name": "compose-trial"]])
+    do {
+      try await client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
+      return nil
+    } catch {
+      if isReplacement, error.isQuotaExactlyUsed { return nil }
+      return "\(error)".replacing(bytes: "compose-trial", with: workload.name)
+    }
+  }
+
+  /// Creates an object in place of a deleted one, which a quota can still count for a moment.
+  func createAfterDeletion(_ object: JSONValue) async throws {
+    let deadline = Machine.now() + .seconds(15)
+    while true {
+      do throws(APIFailure) {
+        try await client.create(object, in: object.address.collectionPath)
+        return
+      } catch {
+        guard error.exceedsQuota, Machine.now() < deadline else { throw error }
+      }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+  }
+}
+
+/// Kubernetes identifies a quota's refusal only by its message, such as
+/// `exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`.
+extension APIFailure {
+  var exceedsQuota: Bool { status == 403 && description.contains(bytes: "exceeded quota: ") }
+
+  fileprivate var isQuotaExactlyUsed: Bool {
+    let words = Array(description.split(byte: " ").drop { $0 != "used:" })
+    return exceedsQuota && words.count == 4 && words[1].dropLast() == words[3]
+  }
+}
