@@ -56,6 +56,10 @@ import Testing
 }
 
 @Suite struct `Histories that went wrong once` {
+  @Test func `a Recreate Deployment settles after it adopts a set of another size`() {
+    #expect(ControlSimulation.run(seed: 973).violations == [])
+  }
+
   /// Seed 96 killed an agent whose machine stood still, and with it the tick that its containers
   /// waited for; seed 54 took an old call of a lost answer for the author of a user's write. Under
   /// seeds 27 and 83 nobody gave back to a quota what went as the leader lost its lease. Seed 502

@@ -139,7 +139,10 @@ public struct DeploymentReconciler: WorkloadController {
     if rollout.spec.isPaused {
       return finish(rollout, rollout.resizing() + rollout.cleanUp(), .counts)
     }
-    if rollout.isScaled { return finish(rollout, rollout.resizing(), .counts) }
+    // Recreate cannot scale several sets in proportion, so it removes the old ones first.
+    if rollout.isScaled, rollout.spec.isRolling || rollout.sets.count(where: \.isActive) <= 1 {
+      return finish(rollout, rollout.resizing(), .counts)
+    }
     var steps = rollout.spec.isRolling ? rollout.rolling() : rollout.recreating()
     let mayCreate = rollout.spec.isRolling || steps.isEmpty && !rollout.oldPodsRemain
     if rollout.newest == nil && mayCreate { return create(rollout) }
