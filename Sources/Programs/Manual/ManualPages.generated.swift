@@ -9392,7 +9392,7 @@ keelson dashboard --kubeconfig ada.yaml    # sign in as another user
 | `9` | Pipelines | The latest release of each pipeline: its commit, its stage durations, and the log lines of a failure |
 | `0` | Status | The findings of `keelson status` with their fixes, and the state of each host |
 | `t` | History | A timeline of changes with their users and diffs, together with events |
-| `r` | Resources | The objects of any kind, including custom resources, and their YAML |
+| `r` | Resources | The objects of any kind, including custom resources, in pages of 100, and their YAML |
 | `s` | Shell | A terminal in a running container that has `sh` |
 | `b` | Keys | The store's keys, with desired state next to actual state. The values of Secrets and of the nodes' Ingress records are hidden. |
 
@@ -9492,8 +9492,8 @@ python3 -B Fixtures/dashboard/screenshot.py                        # update the 
 
 - The dashboard requires a browser released in mid-2024 or later, and is tested only in Chromium. The connection to the
   API server must use HTTP/2, including through any proxy.
-- The dashboard shows at most 5,000 pods, 150 objects in the Topology view, 300 in Resources, and 20 in Why. It reports
-  how many items are omitted.
+- The dashboard shows at most 5,000 pods, 150 objects in the Topology view, 5,000 in Resources, and 20 in Why. It
+  reports when items are omitted.
 - The Logs view initially loads 500 lines and keeps at most 2,000. Lines are truncated to 4,000 characters.
 - The rollout timeline omits pods that were deleted while the dashboard was closed. The timeline shows only the latest
   readiness change of each pod.

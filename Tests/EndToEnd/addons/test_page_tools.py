@@ -56,6 +56,23 @@ class Tools(page_rig.BrowserCase):
         self.assertEqual(yaml.safe_load(self.page.each(".yaml")[0]), json.loads(self.kubectl("get", "cm/notes", "-ojson").stdout))
         self.look("yaml")
 
+    def test_a_long_list_has_pages(self):
+        names = [f"account-{number:03}" for number in range(230)]
+        self.create(*({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}} for name in names))
+        self.show("resources", resource="serviceaccounts", filter="account-")
+        listed = []
+        for rows in "1–100", "101–200", "201–230":
+            self.page.wait(".pager", f"{rows} of 230")
+            listed += self.page.each("td button")
+            self.page.click(".pager button", "Next")
+        self.assertEqual(listed, names)
+        self.assertEqual(self.page.each(".pager button:disabled"), ["Next"])
+        self.look("resources-pages")
+        self.page.press("/", " ")
+        self.page.wait(".pager", "1–100 of 230")
+        self.show("resources", resource="serviceaccounts", filter="account-", page="99")
+        self.page.wait(".pager", "201–230 of 230")
+
     def test_the_focus_stays_on_its_object_when_a_row_is_removed(self):
         self.kubectl("create", "configmap", "a-first")
         self.show("resources", resource="configmaps")

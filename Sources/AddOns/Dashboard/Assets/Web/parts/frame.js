@@ -79,7 +79,7 @@ function topBar(user, isStale) {
       "aria-label": "Filter",
       autocomplete: "off",
       value: route.filter ?? "",
-      oninput: ({ target }) => go({ filter: target.value }, { replace: true }),
+      oninput: ({ target }) => go({ filter: target.value, page: "" }, { replace: true }),
     }),
     h("span.liveness", { role: "status" },
       h("span.dot", { class: isStale ? "bad" : "good" }), isStale ? "Stale" : "Live"),
@@ -90,7 +90,7 @@ function topBar(user, isStale) {
 function namespaceChoice({ namespaces, seesAllNamespaces }) {
   const value = route.namespace ?? "";
   const names = new Set([seesAllNamespaces ? "" : value, ...namespaces, value].sort());
-  const onchange = ({ target }) => go({ namespace: target.value, of: "", inspect: "" });
+  const onchange = ({ target }) => go({ namespace: target.value, of: "", inspect: "", page: "" });
   return h("select", { id: "namespace", "aria-label": "Namespace", value, onchange },
     [...names].map((name) => h("option", { key: name, value: name }, name || "All namespaces")));
 }

@@ -4,8 +4,9 @@
 import { request, requestJSON } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { go, passesFilter, route } from "../core/route.js";
+import { grouped } from "../model/numbers.js";
 import { naturally } from "../model/objects.js";
-import { button, heading, nothing, notice, omitted, placeholder, table } from "../parts/widgets.js";
+import { button, heading, nothing, notice, placeholder, table } from "../parts/widgets.js";
 import { reading } from "../sources/reading.js";
 
 /**
@@ -17,7 +18,7 @@ import { reading } from "../sources/reading.js";
 
 const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io";
 const FETCHED_MAX = 5000;
-const SHOWN_MAX = 300;
+const PAGE_ROWS = 100;
 
 export const resourcesView = {
   id: "resources",
@@ -30,7 +31,7 @@ export const resourcesView = {
     const resources = source.value ?? [];
     const value = route.resource ?? "pods";
     /** @param {{ target: HTMLSelectElement }} event */
-    const onchange = ({ target }) => go({ resource: target.value, of: "" });
+    const onchange = ({ target }) => go({ resource: target.value, of: "", page: "" });
     const kinds = h("select", { id: "resource", "aria-label": "Resource", value, onchange },
       resources.map(({ id }) => h("option", { key: id, value: id }, id)));
     return [
@@ -86,7 +87,9 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
   });
   const skipped = resource.namespaced && !route.namespace ? 0 : 1;
   const titles = columns.filter(({ priority }) => !priority).map(({ name }) => name);
-  const shown = found.slice(0, SHOWN_MAX).map(({ cells, object }) => {
+  const lastPage = Math.ceil(found.length / PAGE_ROWS);
+  const page = Math.max(Math.min(parseInt(route.page ?? "", 10) || 1, lastPage), 1);
+  const shown = found.slice((page - 1) * PAGE_ROWS, page * PAGE_ROWS).map(({ cells, object }) => {
     const { namespace = "", name } = object.metadata;
     const [first, ...rest] = cells
       .filter((_, index) => !columns[index].priority)
@@ -96,10 +99,24 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
     return [namespace, link, ...rest].slice(skipped);
   });
   return [
+    lastPage > 1 && pager(page, found.length),
+    metadata.continue && h("p.footnote", {},
+      `Only the first ${grouped(FETCHED_MAX)} objects were read. Select a namespace.`),
     shown.length ? table(["Namespace", ...titles].slice(skipped), shown) : nothing(resource.name),
-    omitted(found.length - shown.length),
-    metadata.continue && h("p.footnote", {}, `Only the first ${FETCHED_MAX} objects were read.`),
   ];
+}
+
+/** @param {number} page @param {number} rowCount */
+function pager(page, rowCount) {
+  const [first, last] = [(page - 1) * PAGE_ROWS + 1, Math.min(page * PAGE_ROWS, rowCount)];
+  /** @param {string} label @param {number} target @param {boolean} disabled */
+  const step = (label, target, disabled) => {
+    return button(label, () => go({ page: String(target) }), { disabled });
+  };
+  return h("div.row.pager", {},
+    step("Previous", page - 1, page === 1),
+    step("Next", page + 1, last === rowCount),
+    h("small", { role: "status" }, `${grouped(first)}–${grouped(last)} of ${grouped(rowCount)}`));
 }
 
 /** @param {Resource} resource @param {string[]} reference */
