@@ -1,5 +1,6 @@
 """Files outside of volumes. Docker keeps them until it removes or recreates the container."""
 
+import subprocess
 from pathlib import Path
 
 import lab
@@ -108,6 +109,32 @@ class ContainerFiles(ProjectCase):
         self.kubectl("delete", "quota", "none")
         self.compose("start", "job")
         self.await_starts("start", job=2)
+
+    def interrupt(self, *arguments):
+        """Kills a command after it has deleted the Job, while it waits for the Job's pod to be deleted."""
+        pod = self.kubectl("get", "pods", "--selector=job-name=job", "--output=name").stdout.strip()
+        self.kubectl("patch", pod, '--patch={"metadata": {"finalizers": ["example.com/test"]}}')
+        with subprocess.Popen([lab.KEELSON, "compose", *arguments], cwd=self.folder, env=lab.cluster.environment) as command:
+            try:
+                lab.until(lambda: not self.kubectl("get", "jobs", "--output=name").stdout, "the deletion of the Job")
+            finally:
+                command.kill()
+        self.kubectl("patch", pod, '--patch={"metadata": {"finalizers": null}}')
+
+    @lab.slow(40)
+    def test_files_stay_if_a_command_is_killed_while_it_replaces_a_job(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        for count, (killed, next_command) in enumerate([("up -d", "up -d"), ("start", "up -d"), ("up -d", "start")], 2):
+            self.compose("exec", "-T", "job", "touch", "/crash", input="", check=False)
+            self.kubectl("wait", "job/job", "--for=condition=Failed")
+            self.interrupt(*killed.split())
+            self.assertRegex(self.compose("ps", "job").stdout, r"exited \(1\)")
+            self.compose(*next_command.split())
+            self.await_starts((killed, next_command), job=count, server=1)
+        self.interrupt("up", "-d", "--scale", "job=2")
+        self.compose("rm", "-f")
+        self.steps(("up -d", 1))
 
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):

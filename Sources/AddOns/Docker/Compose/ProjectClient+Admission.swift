@@ -6,6 +6,9 @@ import KubeClientCore
 import Linux
 
 extension ProjectClient {
+  /// The time for which a quota can still count a deleted object.
+  static let quotaDelayMax = Duration.seconds(15)
+
   /// Returns the reason why the server would refuse a workload, after deleting the one it replaces.
   func refusal(of workload: JSONValue, isReplacement: Bool) async -> String? {
     // Its own name may be in use.
@@ -19,9 +22,9 @@ extension ProjectClient {
     }
   }
 
-  /// Creates an object in place of a deleted one, which a quota can still count for a moment.
-  func createAfterDeletion(_ object: JSONValue) async throws {
-    let deadline = Machine.now() + .seconds(15)
+  /// Creates an object, and retries while a quota may still count the object that it replaces.
+  func createWaitingForQuota(_ object: JSONValue) async throws {
+    let deadline = Machine.now() + Self.quotaDelayMax
     while true {
       do throws(APIFailure) {
         try await client.create(object, in: object.address.collectionPath)

@@ -66,13 +66,12 @@ extension ProjectClient {
   private func start(_ workload: ServiceWorkload) async throws {
     if workload.isActive {
       try await release(workload.containers, of: workload)
-    } else if workload.isJob {
-      // Only the Job records the name of the containers' files.
+    } else if workload.startsByReplacement {
       if let reason = await refusal(of: workload.starting.body, isReplacement: true) {
         throw Finding(at: workload.name, "not started: \(reason)")
       }
-      try await remove([workload.address])
-      try await createAfterDeletion(workload.starting.body)
+      try await removeKeepingFiles(workload)
+      try await createWaitingForQuota(workload.starting.body)
     } else {
       try await client.perform(workload.starting)
     }
@@ -86,9 +85,9 @@ extension ProjectClient {
       try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
     }
     let names = workload.containers.map(\.pod)
-    var patient = self
-    patient.timeout = .seconds(graceSeconds ?? workload.graceSeconds) + .seconds(60)
-    return try await patient.wait(for: workload, toBe: "stopped") {
+    var extended = self
+    extended.timeout = .seconds(graceSeconds ?? workload.graceSeconds) + .seconds(60)
+    return try await extended.wait(for: workload, toBe: "stopped") {
       !names.contains($0.pod) || !$0.isRunning && ($0.isHeld || $0.isFinished)
     }
   }

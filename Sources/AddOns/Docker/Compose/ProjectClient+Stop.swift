@@ -37,6 +37,26 @@ extension ProjectClient {
     if workload.isActive { tell("\(workload.name) stopped") }
   }
 
+  /// Deletes a workload that is about to be created again. If the command is interrupted before
+  /// that, the next command finds a stopped service that still has its files.
+  func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
+    if let pod = workload.placeholderWithCopy {
+      do throws(APIFailure) {
+        if try await client.get(pod.address.path)?.label(Mark.project) == name {
+          try await client.patch(pod.address.path, merging: ["metadata": pod.at("metadata")])
+        } else {
+          try await client.create(pod, in: pod.address.collectionPath)
+        }
+      } catch {
+        guard [403, 409, 422].contains(error.status) else { throw error }
+        tell(
+          "warning: \(workload.name) loses its files outside of volumes "
+            + "if this command is interrupted: \(error)")
+      }
+    }
+    try await remove([workload.address])
+  }
+
   /// Creates the pod that keeps a service's files, unless a quota has no room for it yet.
   private func reserveFiles(ofRunning workload: ServiceWorkload) async throws {
     do {
@@ -61,7 +81,7 @@ extension ProjectClient {
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
-      try await createAfterDeletion(pod)
+      try await createWaitingForQuota(pod)
     } catch let failure as APIFailure {
       throw Finding(
         at: workload.name,

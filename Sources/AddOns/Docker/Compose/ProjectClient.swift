@@ -100,7 +100,7 @@ public struct ProjectClient: Sendable {
     let address = workload.address
     do {
       if try await client.get(address.path)?.object == nil {
-        return try await createAfterDeletion(workload)
+        return try await createWaitingForQuota(workload)
       }
     } catch let failure as APIFailure where failure.status == 409 {
       // Another command has created it.

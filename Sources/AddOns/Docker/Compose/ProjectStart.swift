@@ -182,7 +182,9 @@ public struct ProjectStart: Sendable {
     }
     let existing = workloads.first { $0.address.name == service.objectName }
     let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
-    try await access.remove(rerun.filter { $0.name == service.objectName })
+    if let existing, rerun.contains(existing.address) {
+      try await access.removeKeepingFiles(existing)
+    }
     for write in existing?.preferringCurrentReplicas(to: service.replicas) ?? [] {
       do { try await access.client.perform(write) } catch { if error.status != 404 { throw error } }
     }

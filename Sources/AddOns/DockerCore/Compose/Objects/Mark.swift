@@ -27,6 +27,8 @@ public enum Mark {
   static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
   /// The label of the pod that keeps a stopped service's files. It names the service.
   static let placeholder = "compose.keelson.dev/placeholder"
+  /// The annotation of that pod with a copy of the workload, while a command replaces the workload.
+  static let savedWorkload = "compose.keelson.dev/saved-workload"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
   static let restarts = "compose.keelson.dev/restarts"
   /// The annotation of a stopped workload, with its replica count and exit codes.

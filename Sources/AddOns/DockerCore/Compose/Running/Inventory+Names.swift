@@ -45,8 +45,6 @@ extension Inventory {
 
   /// Returns the service's existing workload.
   func workload(of service: Service) -> ObjectAddress? {
-    [("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job")]
-      .map { ObjectAddress($0, $1, namespace: project, name: service.objectName) }
-      .first(where: objects.keys.contains)
+    workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
   }
 }

@@ -6,6 +6,8 @@ public import Objects
 public struct Inventory: Sendable {
   let project: String
   private(set) var objects: [ObjectAddress: JSONValue] = [:]
+  /// The workloads among `objects` that an interrupted command deleted and did not create again.
+  private(set) var deleted: Set<ObjectAddress> = []
 
   /// Objects are deleted in the order of these kinds.
   private static let kinds = [
@@ -21,7 +23,7 @@ public struct Inventory: Sendable {
     self.project = project
   }
 
-  /// The inventory is whole once it has taken the lists of these.
+  /// The collections to list, in the order in which `take` needs them.
   public var collections: [ObjectAddress] {
     Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
   }
@@ -32,7 +34,25 @@ public struct Inventory: Sendable {
       objects[
         ObjectAddress(collection.apiVersion, collection.kind, namespace: project, name: name)] =
         object
+      if collection.kind == "Pod" { takeSavedWorkload(from: object) }
     }
+  }
+
+  private mutating func takeSavedWorkload(from pod: JSONValue) {
+    guard pod.label(Mark.project) == project, let name = pod.label(Mark.placeholder) else { return }
+    let saved = JSONValue(annotation: pod.annotation(Mark.savedWorkload))
+    let addresses = workloadAddresses(named: name)
+    guard let address = ObjectAddress(of: saved), addresses.contains(address),
+      !addresses.contains(where: objects.keys.contains)
+    else { return }
+    objects[address] = saved
+    deleted.insert(address)
+  }
+
+  /// Returns the addresses that a service's workload can have.
+  func workloadAddresses(named name: String) -> [ObjectAddress] {
+    Self.kinds.filter { Self.workloadKinds.contains($1) }
+      .map { ObjectAddress($0, $1, namespace: project, name: name) }
   }
 
   /// Whether the project has an active Deployment or StatefulSet.
@@ -84,6 +104,8 @@ public struct Inventory: Sendable {
       guard services.contains(service) else { return false }
       guard let new = wanted[address] else { return true }
       guard Self.workloadKinds.contains(address.kind) else { return false }
+      // Its pods may still be terminating.
+      if deleted.contains(address) { return true }
       let own = containers[service] ?? []
       if recreating || found.annotation(Mark.outdated) != nil || own.contains(where: \.isStuck) {
         return true

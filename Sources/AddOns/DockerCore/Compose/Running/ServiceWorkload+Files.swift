@@ -59,4 +59,13 @@ extension ServiceWorkload {
         .helperPodSpec(container: ["imagePullPolicy": "IfNotPresent"]).merging(placement),
     ])
   }
+
+  /// That pod with a copy of the workload, which stands for the stopped service once the workload
+  /// is deleted. Only the workload records which configuration the files belong to.
+  public var placeholderWithCopy: JSONValue? {
+    let copy = manifest.merging(stopping(after: containers + stoppedContainers).body)
+    return placeholder?.merging([
+      "metadata": ["annotations": [Mark.savedWorkload: .string(copy.text())]]
+    ])
+  }
 }

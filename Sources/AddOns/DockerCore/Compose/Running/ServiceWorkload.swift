@@ -10,6 +10,8 @@ public struct ServiceWorkload: Sendable {
   /// The containers of the existing pods, by name.
   public let containers: [Container]
   let object: JSONValue
+  /// Whether only a copy exists, because a command was interrupted while it replaced the workload.
+  let isDeleted: Bool
 
   /// The service's name as written.
   public var name: String { object.annotation(Mark.name) ?? address.name }
@@ -80,28 +82,36 @@ public struct ServiceWorkload: Sendable {
       ])
   }
 
-  /// The write that starts an inactive service. A Job must be deleted first.
+  /// Whether `starting` creates the workload, which must be deleted first. A Job runs only once.
+  public var startsByReplacement: Bool { isJob || isDeleted }
+
+  /// The write that starts an inactive service.
   public var starting: APIWrite {
-    let unmarked: JSONValue = ["metadata": ["annotations": [Mark.stopped: .null]]]
-    guard isJob else {
-      return .patch(address, unmarked.merging(["spec": ["replicas": .whole(replicas)]]))
-    }
     let generated: JSONValue = [
       "labels": [
         "controller-uid": .null, "batch.kubernetes.io/controller-uid": .null,
         "job-name": .null, "batch.kubernetes.io/job-name": .null,
       ]
     ]
-    let fields: JSONValue = [
+    let changes: JSONValue = [
+      "metadata": ["annotations": [Mark.stopped: .null]],
+      "spec": isJob
+        ? ["suspend": .null, "selector": .null, "template": ["metadata": generated]]
+        : ["replicas": .whole(replicas)],
+    ]
+    return startsByReplacement
+      ? .create(address, manifest.merging(changes)) : .patch(address, changes)
+  }
+
+  /// The workload without its status and the metadata that the server sets.
+  var manifest: JSONValue {
+    address.object([
       "metadata": [
         "labels": object.at("metadata", "labels"),
         "annotations": object.at("metadata", "annotations"),
       ],
-      "spec": object.at("spec").merging([
-        "suspend": .null, "selector": .null, "template": ["metadata": generated],
-      ]),
-    ]
-    return .create(address, fields.merging(unmarked))
+      "spec": object.at("spec"),
+    ])
   }
 
   /// Returns the patch that leads to `wanted` and keeps the pods, or nil if they must be replaced.
@@ -180,7 +190,8 @@ extension Inventory {
       $0.name < $1.name
     }.map {
       ServiceWorkload(
-        address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:])
+        address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:],
+        isDeleted: deleted.contains($0))
     }
   }
 }
