@@ -136,6 +136,19 @@ class ContainerFiles(ProjectCase):
         self.compose("rm", "-f")
         self.steps(("up -d", 1))
 
+    @lab.slow(30)
+    def test_start_tries_again_instead_of_repeating_an_earlier_error(self):
+        self.write("compose.yaml", "services: {server: {image: busybox, restart: always, volumes: ['./app:/app'], command: /app/run}}")
+        self.write("app/other", "")
+        self.assertIn("/app/run", self.refusal("up", "-d"))
+        self.assertIn("/app/run", self.refusal("start"))
+        # By then, the node waits several seconds before it tries again.
+        self.kubectl("wait", f"pod/{self.pod('server')}", "--for=jsonpath={.status.containerStatuses[0].restartCount}=3")
+        self.write("app/run", "#!/bin/sh\ntrap exit TERM; sleep 3600 & wait")
+        (self.folder / "app/run").chmod(0o755)
+        self.compose("start")
+        self.assertIn("running", self.compose("ps").stdout)
+
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):
         self.write("compose.yaml", COUNTERS)

@@ -56,7 +56,7 @@ extension ProjectClient {
     for group in ServiceWorkload.inStartOrder(workloads) {
       // The restart of an earlier group can end containers of this one.
       try await concurrently(self.workloads(group.map(\.address.name))) { workload in
-        guard workload.isActive else { return try await start(workload) }
+        guard workload.isActive, !workload.isStuck else { return try await start(workload) }
         try await release(hold(workload), of: workload)
         try await reach(Goal(.started, of: workload), at: workload.name)
       }
@@ -64,7 +64,7 @@ extension ProjectClient {
   }
 
   private func start(_ workload: ServiceWorkload) async throws {
-    if workload.isActive {
+    if workload.isActive, !workload.isStuck {
       try await release(workload.containers, of: workload)
     } else if workload.startsByReplacement {
       if let reason = await refusal(of: workload.starting.body, isReplacement: true) {

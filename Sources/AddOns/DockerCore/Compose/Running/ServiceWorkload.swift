@@ -83,9 +83,14 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Whether `starting` creates the workload, which must be deleted first. A Job runs only once.
-  public var startsByReplacement: Bool { isJob || isDeleted }
+  public var startsByReplacement: Bool { isJob || isDeleted || isStuck }
 
-  /// The write that starts an inactive service.
+  /// Whether no container runs, and one has failed to start. The node retries only after a delay.
+  public var isStuck: Bool {
+    containers.contains(where: \.isStuck) && !containers.contains(where: \.isRunning)
+  }
+
+  /// The write that starts an inactive or stuck service.
   public var starting: APIWrite {
     let generated: JSONValue = [
       "labels": [
