@@ -11395,7 +11395,7 @@ keelson compose up --dry-run > shop.yaml    # convert to manifests, including se
 Without `-d`, `keelson compose up` streams the logs after all services have started, and Ctrl-C stops the services. If
 `up` fails, services that have already started keep running. Inspect them with `keelson compose logs` and `keelson why`.
 You can safely run `up` again at any time. `up --wait` fails as soon as a container fails, becomes unhealthy or cannot
-pull its image.
+pull its image. `up` and `start` fail after 15 seconds if the cluster refuses a service's pod, for example because of a quota.
 
 To run tests in CI, use `keelson compose up --exit-code-from SERVICE`. When that service exits, the command removes all
 services and returns the service's exit code.

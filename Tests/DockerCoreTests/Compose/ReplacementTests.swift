@@ -58,3 +58,33 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(!after.has(copy) && after.workloads.isEmpty)
   }
 }
+
+@Suite struct `The refusal of a service's pod` {
+  private func event(_ uid: JSONValue, second: Int, _ message: JSONValue) -> JSONValue {
+    [
+      "involvedObject": ["uid": uid], "message": message,
+      "lastTimestamp": .string("2026-01-01T00:00:0\(second)Z"),
+    ]
+  }
+
+  @Test func `is the latest Event of this Job, and not of an earlier Job`() throws {
+    let job = try project(restart: "'no'").workload.merging(["metadata": ["uid": "new"]])
+    let workload = try #require(inventory(job).workloads.first)
+    let earlier = event("old", second: 9, "stale")
+    #expect(workload.podRefusal(events: [earlier]) == nil)
+    let events = [event("new", second: 2, "quota"), earlier, event("new", second: 1, "policy")]
+    #expect(workload.podRefusal(events: events) == "quota")
+  }
+
+  @Test func `is the condition of a Deployment, unless a pod is still terminating`() throws {
+    let deployment = try project(restart: "always").workload.merging([
+      "status": ["conditions": [["type": "ReplicaFailure", "message": "quota"]]]
+    ])
+    #expect(inventory(deployment).workloads.first?.podRefusal(events: []) == "quota")
+    let pod: JSONValue = [
+      "kind": "Pod",
+      "metadata": ["name": "web-a", "labels": [Mark.service: "web"], "deletionTimestamp": "now"],
+    ]
+    #expect(inventory(deployment, pod).workloads.first?.podRefusal(events: []) == nil)
+  }
+}

@@ -136,6 +136,18 @@ class ContainerFiles(ProjectCase):
         self.compose("rm", "-f")
         self.steps(("up -d", 1))
 
+    @lab.slow(50)
+    def test_start_and_up_report_a_refused_pod(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.compose("stop")
+        self.kubectl("create", "quota", "none", "--hard=count/pods=0")
+        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.count/pods}")
+        for command in ("start", "job"), ("up", "-d", "server"):
+            self.assertRegex(self.refusal(*command), f"{command[-1]}: not started: .*exceeded quota: none")
+        self.kubectl("delete", "quota", "none")
+        self.steps(("up -d", 2))
+
     @lab.slow(30)
     def test_start_tries_again_instead_of_repeating_an_earlier_error(self):
         self.write("compose.yaml", "services: {server: {image: busybox, restart: always, volumes: ['./app:/app'], command: /app/run}}")

@@ -3,7 +3,6 @@ public import DockerCore
 import JSON
 import KubeClient
 import KubeClientCore
-import Linux
 import Objects
 
 extension ProjectClient {
@@ -135,81 +134,6 @@ extension ProjectClient {
       throw Finding(at: workload.name, container?.statusText ?? "the container was deleted")
     }
     return code
-  }
-
-  // MARK: - Goals
-
-  /// Waits for a goal. An error starts with `place`.
-  func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
-    let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
-    func isFinal(_ progress: Goal.Progress) -> Bool {
-      if case .waiting = progress { false } else { true }
-    }
-    var progress = try await progress(
-      of: goal, within: goal.failureLimit?.time ?? timeout, until: isFinal)
-    while !isFinal(progress), Machine.now() < deadline, let limit = goal.failureLimit {
-      progress =
-        if let message = try await checkFailure(of: goal, atLeast: limit.count) {
-          .failed(message)
-        } else {
-          try await self.progress(of: goal, within: .seconds(2), until: isFinal)
-        }
-    }
-    switch progress {
-    case .reached(let state): tell("\(name ?? place) \(state)")
-    case .failed(let reason): throw Finding(at: place, "not \(goal.word): \(reason)")
-    case .waiting(let state):
-      throw Finding(
-        at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
-    }
-  }
-
-  /// Returns the message of a health check that has failed so often. Only Events have that count.
-  private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
-    for pod in try await client.list(path("pods", of: [goal.service]))
-    where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
-      let events = try await visible(
-        "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
-      )
-      if events.reduce(0, { $0 + ($1["count"]?.int64 ?? 1) }) >= count {
-        return events.last?["message"]?.string
-      }
-    }
-    return nil
-  }
-
-  /// Waits until the services are healthy or running, and fails as soon as one of them fails.
-  public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
-    try await concurrently(workloads) { workload in
-      let goal = Goal(.healthy, of: workload)
-      // A container that fails at once is reported as running first.
-      let early = try await progress(of: goal, within: .seconds(1)) {
-        if case .failed = $0 { true } else { false }
-      }
-      if case .failed(let reason) = early {
-        throw Finding(at: workload.name, "not \(goal.word): \(reason)")
-      }
-      try await reach(goal, at: workload.name)
-    }
-    // A service may have failed while another was still starting.
-    let containers = try await client.list(path("pods", of: [])).map(Container.init)
-    for goal in workloads.map({ Goal(.healthy, of: $0) }) {
-      if case .failed(let reason) = goal.progress(containers) {
-        throw Finding(at: goal.service, "not \(goal.word): \(reason)")
-      }
-    }
-  }
-
-  private func progress(
-    of goal: Goal, within limit: Duration, until isFinal: (Goal.Progress) -> Bool
-  ) async throws -> Goal.Progress {
-    var progress = goal.progress([])
-    _ = try await client.wait(for: path("pods", of: [goal.service]), within: min(limit, timeout)) {
-      progress = goal.progress($0.map(Container.init))
-      return isFinal(progress)
-    }
-    try Task.checkCancellation()
-    return progress
   }
 }
 

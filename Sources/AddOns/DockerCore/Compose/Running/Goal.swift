@@ -14,6 +14,12 @@ public struct Goal: Sendable {
     /// The wait is over. The text describes the service's state.
     case reached(String)
     case failed(String)
+
+    public static let missingPod = waiting("no pod has been created")
+
+    public var isFinal: Bool {
+      if case .waiting = self { false } else { true }
+    }
   }
 
   /// Only pods of this version of the workload count.
@@ -81,7 +87,7 @@ public struct Goal: Sendable {
       workload.at("spec", "backoffLimitPerIndex").int64 ?? workload.at("spec", "backoffLimit").int64
     let ended = behind.filter(\.isFinished)
     if let last = ended.last, ended.count > retries ?? .max { return .failed(last.statusText) }
-    return .waiting(behind.first?.statusText ?? "no pod has been created")
+    return behind.first.map { .waiting($0.statusText) } ?? .missingPod
   }
 
   private func meets(_ container: Container) -> Bool {

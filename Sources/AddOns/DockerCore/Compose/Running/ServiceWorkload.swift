@@ -68,6 +68,15 @@ public struct ServiceWorkload: Sendable {
         + "run `keelson compose up -d` to check")
   }
 
+  /// Returns the reason why the workload cannot create a pod, given the `FailedCreate` Events.
+  public func podRefusal(events: [JSONValue]) -> String? {
+    // A terminating pod can delay its successor, and counts against a quota.
+    guard !containers.contains(where: \.isLeaving) else { return nil }
+    let own = events.filter { $0.at("involvedObject", "uid").string == object.uid }
+    let latest = own.max { $0["lastTimestamp"]?.string ?? "" < $1["lastTimestamp"]?.string ?? "" }
+    return (latest ?? object.condition("ReplicaFailure"))["message"]?.string
+  }
+
   /// Returns the write that removes the pods, and records how their containers exited.
   public func stopping(after exited: [Container]) -> APIWrite {
     let exits = exited.compactMap { each in

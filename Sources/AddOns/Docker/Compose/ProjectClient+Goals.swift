@@ -1,0 +1,92 @@
+import Base
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import Objects
+
+extension ProjectClient {
+  /// Waits for a goal. An error starts with `place`.
+  func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
+    let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
+    var interval = goal.failureLimit?.time ?? timeout
+    var progress: Goal.Progress
+    repeat {
+      let limit = max(.seconds(2), min(interval, deadline - Machine.now()))
+      progress = try await self.progress(of: goal, within: limit) {
+        $0.isFinal || $0 == .missingPod
+      }
+      if progress == .missingPod {
+        progress = try await awaitPod(of: goal)
+      } else if !progress.isFinal, let count = goal.failureLimit?.count {
+        progress = try await checkFailure(of: goal, atLeast: count).map { .failed($0) } ?? progress
+        interval = .zero
+      }
+    } while !progress.isFinal && Machine.now() < deadline
+    switch progress {
+    case .reached(let state): tell("\(name ?? place) \(state)")
+    case .failed(let reason): throw Finding(at: place, "not \(goal.word): \(reason)")
+    case .waiting(let state):
+      throw Finding(
+        at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
+    }
+  }
+
+  /// Waits for a controller to create the missing pod, and fails if the server refuses that pod.
+  private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
+    let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
+    guard progress == .missingPod, let workload = try await workloads([goal.service]).first
+    else { return progress }
+    let events = try await visible("\(namespace.path)/events?fieldSelector=reason%3DFailedCreate")
+    return workload.podRefusal(events: events).map { .failed($0) } ?? progress
+  }
+
+  /// Returns the message of a health check that has failed so often. Only Events have that count.
+  private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
+    for pod in try await client.list(path("pods", of: [goal.service]))
+    where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
+      let events = try await visible(
+        "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
+      )
+      if events.reduce(0, { $0 + ($1["count"]?.int64 ?? 1) }) >= count {
+        return events.last?["message"]?.string
+      }
+    }
+    return nil
+  }
+
+  /// Waits until the services are healthy or running, and fails as soon as one of them fails.
+  public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
+    try await concurrently(workloads) { workload in
+      let goal = Goal(.healthy, of: workload)
+      // A container that fails at once is reported as running first.
+      let early = try await progress(of: goal, within: .seconds(1)) {
+        if case .failed = $0 { true } else { false }
+      }
+      if case .failed(let reason) = early {
+        throw Finding(at: workload.name, "not \(goal.word): \(reason)")
+      }
+      try await reach(goal, at: workload.name)
+    }
+    // A service may have failed while another was still starting.
+    let containers = try await client.list(path("pods", of: [])).map(Container.init)
+    for goal in workloads.map({ Goal(.healthy, of: $0) }) {
+      if case .failed(let reason) = goal.progress(containers) {
+        throw Finding(at: goal.service, "not \(goal.word): \(reason)")
+      }
+    }
+  }
+
+  private func progress(
+    of goal: Goal, within limit: Duration, until isFinal: (Goal.Progress) -> Bool
+  ) async throws -> Goal.Progress {
+    var progress = goal.progress([])
+    _ = try await client.wait(for: path("pods", of: [goal.service]), within: min(limit, timeout)) {
+      progress = goal.progress($0.map(Container.init))
+      return isFinal(progress)
+    }
+    try Task.checkCancellation()
+    return progress
+  }
+}
