@@ -11424,13 +11424,14 @@ removes the entire project.
 As in Docker, a container keeps its own files through a stop, a restart, a crash and a reboot, until you remove or
 recreate it. The node stores them in `container-files` in its data directory, and deletes them five to six minutes after
 the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
-That pod is deleted only after the service has started, so a `count/pods` quota needs room for both. It also exists while
-a command replaces the service's Job. If that command is interrupted, the service is stopped, and `start` or `up` starts it
-with its files.
+
+That pod also exists while a command replaces the service's pods. If the command is interrupted, `start` or `up` continues
+with the same files. If the cluster refuses that pod, the command fails before it deletes anything. The pod is deleted only
+after the service has started, so a `count/pods` quota needs room for both.
 
 `up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
 has a static address on its network. Scaling down removes the replicas that were added last; after a `stop`, it can remove
-any replica of a Deployment. Scaling up reuses the files of removed replicas.
+any replica of a Deployment. Scaling up can reuse the files of removed replicas. As in Docker, scaling to 0 discards them.
 
 Put important data in volumes. Other files are not backed up, and can be lost if a pod is evicted or deleted with kubectl.
 They are not kept at all if the project has no node (see `--node`), or if a LimitRange sets an `ephemeral-storage` limit.

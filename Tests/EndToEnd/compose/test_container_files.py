@@ -78,12 +78,31 @@ class ContainerFiles(ProjectCase):
         self.kubectl("delete", "pod", "server-stopped")
         self.kubectl("create", "quota", "none", "--hard=pods=0")
         self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.pods}=2")
-        errors = self.refusal("stop")
-        for name in "job", "server":
-            self.assertRegex(errors, f"{name}: stopped, .* within five minutes")
+        self.assertRegex(self.refusal("stop"), "not stopped, .* exceeded quota: none")
+        self.await_starts("a refused stop", job=1, server=1)
         self.kubectl("delete", "quota", "none")
+        self.steps(("stop; start", 2))
+
+    def enforce(self, level):
+        self.kubectl("label", "--overwrite", "namespace/shop", f"pod-security.kubernetes.io/enforce={level}")
+
+    @lab.slow(40)
+    def test_no_pod_is_deleted_while_new_pods_are_refused(self):
+        def pods():
+            return sorted(pod["metadata"]["uid"] for pod in objects("shop", "pods"))
+
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        self.compose("exec", "-T", "job", "touch", "/crash", input="", check=False)
+        self.kubectl("wait", "job/job", "--for=condition=Failed")
+        self.compose("stop", "server")
+        before = pods()
+        self.enforce("restricted")
+        for command in "start job", "up -d job", "start server":
+            self.assertRegex(self.refusal(*command.split()), "not started.* violates PodSecurity")
         self.compose("stop")
-        self.kubectl("get", "pods", "job-stopped", "server-stopped")
+        self.assertEqual(pods(), before)
+        self.enforce("privileged")
         self.steps(("start", 2))
 
     @lab.slow(30)
@@ -94,6 +113,15 @@ class ContainerFiles(ProjectCase):
         self.kubectl("wait", "quota/exact", "--for=jsonpath={.status.used.pods}=2")
         self.steps(("up -d", 1), ("stop; start", 2), ("stop; up -d", 3), ("stop; start", 4))
         self.kubectl("delete", "quota", "exact")
+
+    @lab.slow(20)
+    def test_stop_needs_no_room_under_a_memory_quota(self):
+        self.write("compose.yaml", COUNTERS.replace("init: true", "init: true\n      mem_limit: 100m"))
+        self.steps(("up -d", 1))
+        self.kubectl("create", "quota", "memory", "--hard=limits.memory=250Mi")
+        self.kubectl("wait", "quota/memory", r"--for=jsonpath={.status.used.limits\.memory}=200Mi")
+        self.steps(("stop; start", 2))
+        self.kubectl("delete", "quota", "memory")
 
     def test_a_refused_start_keeps_the_job_and_its_files(self):
         self.write("compose.yaml", COUNTERS.replace("job: *all", "job: {<<: *all, ipc: 'service:server'}"))

@@ -4,6 +4,7 @@ import JSON
 import KubeClient
 import KubeClientCore
 import Linux
+import Objects
 
 extension ProjectClient {
   /// The time for which a quota can still count a deleted object.
@@ -17,7 +18,7 @@ extension ProjectClient {
       try await client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
       return nil
     } catch {
-      if isReplacement, error.isQuotaExactlyUsed { return nil }
+      if isReplacement, error.isQuotaFull { return nil }
       return "\(error)".replacing(bytes: "compose-trial", with: workload.name)
     }
   }
@@ -42,8 +43,13 @@ extension ProjectClient {
 extension APIFailure {
   var exceedsQuota: Bool { status == 403 && description.contains(bytes: "exceeded quota: ") }
 
-  fileprivate var isQuotaExactlyUsed: Bool {
+  /// Whether a quota refused an object, but would allow it in place of an equal one.
+  var isQuotaFull: Bool {
     let words = Array(description.split(byte: " ").drop { $0 != "used:" })
-    return exceedsQuota && words.count == 4 && words[1].dropLast() == words[3]
+    guard exceedsQuota, words.count == 4 else { return false }
+    func amounts(_ list: Substring) -> [Quantity] {
+      list.split(byte: ",").compactMap { Quantity(String($0.split(byte: "=").last ?? "")) }
+    }
+    return zip(amounts(words[1]), amounts(words[3])).allSatisfy { used, limit in used <= limit }
   }
 }

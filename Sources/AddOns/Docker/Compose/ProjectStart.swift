@@ -182,14 +182,16 @@ public struct ProjectStart: Sendable {
     }
     let existing = workloads.first { $0.address.name == service.objectName }
     let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
+    let wanted = translation.controllableWorkload(of: service, filesName: name)
     if let existing, rerun.contains(existing.address) {
       try await access.removeKeepingFiles(existing)
+    } else if let existing, filesName(of: service) != nil, existing.update(to: wanted) == nil {
+      try await access.reserveFiles(ofActive: existing, before: "updated")
     }
     for write in existing?.preferringCurrentReplicas(to: service.replicas) ?? [] {
       do { try await access.client.perform(write) } catch { if error.status != 404 { throw error } }
     }
-    try await access.write(
-      workload: translation.controllableWorkload(of: service, filesName: name), over: existing)
+    try await access.write(workload: wanted, over: existing)
     if let existing { try await access.release(existing.containers, of: existing) }
     try await reach(.started, of: service)
     if let existing { try await access.removeHelper(existing.placeholderAddress) }

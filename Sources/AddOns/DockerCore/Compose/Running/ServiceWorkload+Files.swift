@@ -69,3 +69,12 @@ extension ServiceWorkload {
     ])
   }
 }
+
+extension JSONValue {
+  /// Returns true if this pod keeps the same files on the same node as the placeholder `wanted`.
+  public func isPlaceholder(like wanted: JSONValue) -> Bool {
+    let key = ContainerControl.reserveFilesAnnotation
+    return !isBeingDeleted && annotation(key) == wanted.annotation(key)
+      && at("spec", "nodeName") == wanted.at("spec", "nodeName")
+  }
+}

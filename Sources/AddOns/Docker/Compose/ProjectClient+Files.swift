@@ -1,0 +1,73 @@
+import Base
+import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+// A node deletes the files that no pod refers to. So a command creates a service's placeholder pod
+// before it deletes the service's other pods.
+extension ProjectClient {
+  /// Deletes a workload that is about to be created again. If the command is interrupted before
+  /// that, the next command finds a stopped service that still has its files.
+  func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
+    do {
+      if let pod = workload.placeholderWithCopy, try await !updatePlaceholder(pod) {
+        try await createWaitingForQuota(pod)
+      }
+    } catch let failure as APIFailure {
+      throw workload.lossOfFiles(if: "started", failure)
+    }
+    try await remove([workload.address])
+  }
+
+  /// Creates the placeholder, unless a quota has room for it only in place of the service's pods.
+  func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
+    guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
+    do {
+      if try await updatePlaceholder(pod) { return }
+      try await client.create(pod, in: pod.address.collectionPath)
+    } catch let failure as APIFailure {
+      if !failure.isQuotaFull { throw workload.lossOfFiles(if: change, failure) }
+    }
+  }
+
+  /// Creates the placeholder if it is missing.
+  func reserveFiles(ofStopped workload: ServiceWorkload) async throws {
+    guard let pod = workload.placeholder, try await !updatePlaceholder(pod) else { return }
+    if workload.isStopped {
+      tell(
+        "warning: \(workload.name) has lost its files outside of volumes "
+          + "if pod \(pod.name) has been missing for five minutes")
+    }
+    do {
+      try await createWaitingForQuota(pod)
+    } catch let failure as APIFailure {
+      throw Finding(
+        at: workload.name,
+        "stopped, and loses its files outside of volumes unless `start` or another `stop` "
+          + "succeeds within five minutes: \(failure)")
+    }
+  }
+
+  /// Returns false if the placeholder must be created. One for other files is deleted.
+  private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
+    guard let found = try await client.get(pod.address.path) else { return false }
+    guard found.isPlaceholder(like: pod) else {
+      try await removeHelper(pod.address)
+      return false
+    }
+    if found.merging(["metadata": pod.at("metadata")]) != found {
+      try await client.patch(pod.address.path, merging: ["metadata": pod.at("metadata")])
+    }
+    return true
+  }
+}
+
+extension ServiceWorkload {
+  fileprivate func lossOfFiles(if change: String, _ failure: APIFailure) -> Finding {
+    Finding(
+      at: name,
+      "not \(change), because it could lose its files (`compose rm --stop` discards them): "
+        + "\(failure)")
+  }
+}
