@@ -4,7 +4,7 @@ import JSON
 import KubeClientCore
 import Testing
 
-private func inventory(_ objects: JSONValue...) -> Inventory {
+private func inventory(_ objects: [JSONValue]) -> Inventory {
   var inventory = Inventory(project: "shop")
   for collection in inventory.collections {
     inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
@@ -23,13 +23,13 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
 
 @Suite struct `An interrupted replacement of a workload` {
   private func placeholder(of workload: JSONValue) throws -> JSONValue {
-    try #require(inventory(workload).workloads.first?.placeholderWithCopy)
+    try #require(inventory([workload]).workloads.first?.placeholderWithCopy)
   }
 
   @Test(arguments: ["'no'", "always"])
   func `leaves a stopped service that has its files`(restart: String) throws {
     let (translation, workload) = try project(restart: restart)
-    let after = inventory(try placeholder(of: workload))
+    let after = inventory([try placeholder(of: workload)])
     let found = try #require(after.workloads.first)
     #expect(found.isStopped && found.replicas == 2)
     #expect(found.filesName(keptFor: translation.project.services[0], in: translation) == "files-1")
@@ -40,7 +40,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
 
   @Test func `is over once a workload of any kind exists`() throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
-    let workloads = inventory(pod, try project(restart: "always").workload).workloads
+    let workloads = inventory([pod, try project(restart: "always").workload]).workloads
     #expect(workloads.map(\.address.kind) == ["Deployment"])
     #expect(workloads.first?.isActive == true)
   }
@@ -54,37 +54,37 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let key = "compose.keelson.dev/saved-workload"
     let copy = try JSONValue(parsing: Bytes(#require(pod.annotation(key)))).merging(change)
-    let after = inventory(pod.merging(["metadata": ["annotations": [key: .string(copy.text())]]]))
+    let after = inventory([pod.merging(["metadata": ["annotations": [key: .string(copy.text())]]])])
     #expect(!after.has(copy) && after.workloads.isEmpty)
   }
 }
 
-@Suite struct `The refusal of a service's pod` {
-  private func event(_ uid: JSONValue, second: Int, _ message: JSONValue) -> JSONValue {
-    [
-      "involvedObject": ["uid": uid], "message": message,
-      "lastTimestamp": .string("2026-01-01T00:00:0\(second)Z"),
-    ]
+@Suite struct `The state of a Job with two replicas` {
+  /// Each pod has an exit code, or nil while it runs.
+  private func workload(restart: String = "'no'", exits: [Int?], condition: JSONValue = "None")
+    throws -> ServiceWorkload
+  {
+    let job = try project(restart: restart).workload
+      .merging(["status": ["conditions": [["type": condition, "status": "True"]]]])
+    let pods = exits.enumerated().map { index, code in
+      let state: JSONValue =
+        code.map { ["terminated": ["exitCode": .whole($0)]] } ?? ["running": [:]]
+      let phase: JSONValue = code.map { $0 == 0 ? "Succeeded" : "Failed" } ?? "Running"
+      return job.at("spec", "template").merging([
+        "kind": "Pod", "metadata": ["name": .string("web-\(index)"), "ownerReferences": [[:]]],
+        "status": ["phase": phase, "containerStatuses": [["state": state]]],
+      ])
+    }
+    return try #require(inventory([job] + pods).workloads.first)
   }
 
-  @Test func `is the latest Event of this Job, and not of an earlier Job`() throws {
-    let job = try project(restart: "'no'").workload.merging(["metadata": ["uid": "new"]])
-    let workload = try #require(inventory(job).workloads.first)
-    let earlier = event("old", second: 9, "stale")
-    #expect(workload.podRefusal(events: [earlier]) == nil)
-    let events = [event("new", second: 2, "quota"), earlier, event("new", second: 1, "policy")]
-    #expect(workload.podRefusal(events: events) == "quota")
-  }
-
-  @Test func `is the condition of a Deployment, unless a pod is still terminating`() throws {
-    let deployment = try project(restart: "always").workload.merging([
-      "status": ["conditions": [["type": "ReplicaFailure", "message": "quota"]]]
-    ])
-    #expect(inventory(deployment).workloads.first?.podRefusal(events: []) == "quota")
-    let pod: JSONValue = [
-      "kind": "Pod",
-      "metadata": ["name": "web-a", "labels": [Mark.service: "web"], "deletionTimestamp": "now"],
-    ]
-    #expect(inventory(deployment, pod).workloads.first?.podRefusal(events: []) == nil)
+  @Test func `is active until its controller has no more pods to create`() throws {
+    for job in [try workload(exits: []), try workload(restart: "on-failure:2", exits: [0, 1])] {
+      #expect(job.isActive && job.isStuck)
+    }
+    #expect(try !workload(exits: [0, 0]).isActive)
+    #expect(try !workload(exits: [0, 1]).isActive)
+    #expect(try !workload(exits: [], condition: "Complete").isActive)
+    #expect(try !workload(exits: [0, nil]).isStuck)
   }
 }

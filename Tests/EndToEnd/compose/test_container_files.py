@@ -173,6 +173,8 @@ class ContainerFiles(ProjectCase):
         self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.count/pods}")
         for command in ("start", "job"), ("up", "-d", "server"):
             self.assertRegex(self.refusal(*command), f"{command[-1]}: not started: .*exceeded quota: none")
+        self.assertIn("job stopped", self.compose("stop", "job").stderr)
+        self.assertEqual(self.kubectl("get", "job/job", "--output=jsonpath={.spec.suspend}").stdout, "true")
         self.kubectl("delete", "quota", "none")
         self.steps(("up -d", 2))
 

@@ -10,16 +10,16 @@ extension ProjectClient {
   /// The time for which a quota can still count a deleted object.
   static let quotaDelayMax = Duration.seconds(15)
 
-  /// Returns the reason why the server would refuse a workload, after deleting the one it replaces.
-  func refusal(of workload: JSONValue, isReplacement: Bool) async -> String? {
+  /// Returns the reason why the server would refuse an object, after deleting the one it replaces.
+  func refusal(of object: JSONValue, isReplacement: Bool) async -> String? {
     // Its own name may be in use.
-    let trial = workload.merging(["metadata": ["name": "compose-trial"]])
+    let trial = object.merging(["metadata": ["name": "compose-trial"]])
     do {
       try await client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
       return nil
     } catch {
       if isReplacement, error.isQuotaFull { return nil }
-      return "\(error)".replacing(bytes: "compose-trial", with: workload.name)
+      return "\(error)".replacing(bytes: "compose-trial", with: object.name)
     }
   }
 

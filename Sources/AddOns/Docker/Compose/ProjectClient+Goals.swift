@@ -36,10 +36,11 @@ extension ProjectClient {
   /// Waits for a controller to create the missing pod, and fails if the server refuses that pod.
   private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
     let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
-    guard progress == .missingPod, let workload = try await workloads([goal.service]).first
+    // A terminating pod can delay its successor, and counts against a quota.
+    guard progress == .missingPod, let workload = try await workloads([goal.service]).first,
+      !workload.containers.contains(where: \.isLeaving)
     else { return progress }
-    let events = try await visible("\(namespace.path)/events?fieldSelector=reason%3DFailedCreate")
-    return workload.podRefusal(events: events).map { .failed($0) } ?? progress
+    return await refusal(of: workload.pod, isReplacement: false).map { .failed($0) } ?? progress
   }
 
   /// Returns the message of a health check that has failed so often. Only Events have that count.

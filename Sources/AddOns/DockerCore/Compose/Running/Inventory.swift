@@ -90,8 +90,8 @@ public struct Inventory: Sendable {
     return findings
   }
 
-  /// Returns what must go before the services start: their objects that are no longer wanted, Jobs
-  /// that have changed or ended, stuck workloads, and the seeding pods of an interrupted run.
+  /// Returns the objects to delete before the services start: those that are no longer wanted, Jobs
+  /// that have changed or ended, stuck workloads, and the helper pods of an interrupted run.
   public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
     let services = Set(translation.project.services.map(\.objectName))
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
@@ -110,11 +110,8 @@ public struct Inventory: Sendable {
       if recreating || found.annotation(Mark.outdated) != nil || own.contains(where: \.isStuck) {
         return true
       }
-      if address.kind == "Job",
-        found.annotation(Mark.stopped) != nil || own.allSatisfy(\.isFinished)
-      {
-        return true
-      }
+      if address.kind == "Job", found.annotation(Mark.stopped) != nil { return true }
+      if found.at("spec", "replicas") != 0, own.allSatisfy(\.isFinished) { return true }
       // The rolling update of a StatefulSet would wait forever for an unhealthy pod.
       return address.kind != "Deployment" && new.label(Mark.version) != found.label(Mark.version)
     }

@@ -22,7 +22,14 @@ public struct ServiceWorkload: Sendable {
   }
   /// Whether a container runs or is going to.
   public var isActive: Bool {
-    !isStopped && (isJob ? containers.contains { !$0.isFinished } : replicas > 0)
+    guard isJob else { return !isStopped && replicas > 0 }
+    return !isStopped && (containers.contains { !$0.isFinished } || !hasJobEnded)
+  }
+
+  /// A Job's conditions follow its pods with a delay, and outlast them.
+  private var hasJobEnded: Bool {
+    ["Complete", "Failed"].contains { object.condition($0)["status"] == "True" }
+      || Goal(.completed, of: self).progress(containers).isFinal
   }
 
   public var replicas: Int {
@@ -68,13 +75,10 @@ public struct ServiceWorkload: Sendable {
         + "run `keelson compose up -d` to check")
   }
 
-  /// Returns the reason why the workload cannot create a pod, given the `FailedCreate` Events.
-  public func podRefusal(events: [JSONValue]) -> String? {
-    // A terminating pod can delay its successor, and counts against a quota.
-    guard !containers.contains(where: \.isLeaving) else { return nil }
-    let own = events.filter { $0.at("involvedObject", "uid").string == object.uid }
-    let latest = own.max { $0["lastTimestamp"]?.string ?? "" < $1["lastTimestamp"]?.string ?? "" }
-    return (latest ?? object.condition("ReplicaFailure"))["message"]?.string
+  /// A pod like those that the workload's controller creates.
+  public var pod: JSONValue {
+    ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name)
+      .object(object.at("spec", "template"))
   }
 
   /// Returns the write that removes the pods, and records how their containers exited.
@@ -94,9 +98,11 @@ public struct ServiceWorkload: Sendable {
   /// Whether `starting` creates the workload, which must be deleted first. A Job runs only once.
   public var startsByReplacement: Bool { isJob || isDeleted || isStuck }
 
-  /// Whether no container runs, and one has failed to start. The node retries only after a delay.
+  /// Whether no container runs, because one has failed to start or its pod is missing. The node or
+  /// the controller retries only after a delay.
   public var isStuck: Bool {
     containers.contains(where: \.isStuck) && !containers.contains(where: \.isRunning)
+      || isActive && containers.allSatisfy(\.isFinished)
   }
 
   /// The write that starts an inactive or stuck service.
