@@ -11512,7 +11512,8 @@ namespace that it has created, unless the label has another value. In any other 
 | `always`, `unless-stopped` | Deployment | After every exit and every reboot, until you stop it |
 
 A service that another one awaits with `service_completed_successfully` is always a Job. A Job has no time limit.
-`keelson compose up` and `start` run a finished Job again.
+`keelson compose up` and `start` run a finished Job again. If only some of its replicas have exited, `up` prints a warning
+and `start` fails; use `restart`, which restarts all replicas.
 
 ### Anonymous volumes
 

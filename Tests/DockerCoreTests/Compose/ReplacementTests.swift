@@ -87,4 +87,10 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(try !workload(exits: [], condition: "Complete").isActive)
     #expect(try !workload(exits: [0, nil]).isStuck)
   }
+
+  @Test func `has an exited replica only if no pod has replaced it`() throws {
+    #expect(try workload(exits: [1, nil]).hasExitedReplica)
+    #expect(try !workload(restart: "on-failure:2", exits: [1, nil, nil]).hasExitedReplica)
+    #expect(try !workload(exits: [0, 0]).hasExitedReplica)
+  }
 }

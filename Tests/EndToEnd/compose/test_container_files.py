@@ -191,6 +191,17 @@ class ContainerFiles(ProjectCase):
         self.compose("start")
         self.assertIn("running", self.compose("ps").stdout)
 
+    @lab.slow(30)
+    def test_an_exited_replica_is_reported_until_it_is_restarted(self):
+        self.write("compose.yaml", COUNTERS)
+        self.compose("up", "-d", "--scale", "job=2")
+        self.compose("exec", "-T", "--index", "1", "job", "touch", "/crash", input="", check=False)
+        lab.until(lambda: [pod for pod in objects("shop", "pods") if pod["status"]["phase"] == "Failed"], "an exit")
+        self.assertIn("compose restart job", self.refusal("start"))
+        self.assertIn("warning: job: an exited replica", self.compose("up", "-d", "--scale", "job=2").stderr)
+        self.steps(("restart", 2))
+        self.assertEqual(self.compose("ps", "job").stdout.count("running"), 2)
+
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):
         self.write("compose.yaml", COUNTERS)

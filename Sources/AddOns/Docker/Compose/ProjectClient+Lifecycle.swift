@@ -45,7 +45,7 @@ extension ProjectClient {
     for group in ServiceWorkload.inStartOrder(workloads) {
       try await concurrently(group) { workload in
         try await awaitDependencies(of: workload, among: all)
-        try await start(workload)
+        try await start(workload, keepsRunning: workload.isActive && !workload.isStuck)
       }
     }
   }
@@ -55,15 +55,17 @@ extension ProjectClient {
     for group in ServiceWorkload.inStartOrder(workloads) {
       // The restart of an earlier group can end containers of this one.
       try await concurrently(self.workloads(group.map(\.address.name))) { workload in
-        guard workload.isActive, !workload.isStuck else { return try await start(workload) }
+        guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
+          return try await start(workload, keepsRunning: false)
+        }
         try await release(hold(workload), of: workload)
         try await reach(Goal(.started, of: workload), at: workload.name)
       }
     }
   }
 
-  private func start(_ workload: ServiceWorkload) async throws {
-    if workload.isActive, !workload.isStuck {
+  private func start(_ workload: ServiceWorkload, keepsRunning: Bool) async throws {
+    if keepsRunning {
       try await release(workload.containers, of: workload)
     } else if workload.startsByReplacement {
       if let reason = await refusal(of: workload.starting.body, isReplacement: true) {

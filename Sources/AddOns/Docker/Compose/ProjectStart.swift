@@ -193,6 +193,9 @@ public struct ProjectStart: Sendable {
     }
     try await access.write(workload: wanted, over: existing)
     if let existing { try await access.release(existing.containers, of: existing) }
+    if let existing, filesName(of: service) != nil, !rerun.contains(existing.address) {
+      do { try existing.checkReplicas() } catch { access.tell("warning: \(error)") }
+    }
     try await reach(.started, of: service)
     if let existing { try await access.removeHelper(existing.placeholderAddress) }
   }

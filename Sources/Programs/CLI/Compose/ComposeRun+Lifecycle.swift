@@ -27,6 +27,7 @@ extension ComposeRun {
     }
     try await access.start(workloads, among: all)
     try await access.restartDependents(since: all)
+    for workload in workloads { try workload.checkReplicas() }
     if values.boolean("wait") { try await access.awaitHealth(of: workloads) }
   }
 

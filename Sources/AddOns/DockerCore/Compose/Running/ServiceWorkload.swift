@@ -75,6 +75,21 @@ public struct ServiceWorkload: Sendable {
         + "run `keelson compose up -d` to check")
   }
 
+  /// Whether some replicas run, and others have exited. A Job cannot start only those again.
+  public var hasExitedReplica: Bool {
+    isJob && containers.contains(where: \.isFinished)
+      && (1..<max(replicas, 1)).contains(containers.count { !$0.isFinished })
+  }
+
+  /// Throws if `start` and `up` leave a replica exited.
+  public func checkReplicas() throws(Finding) {
+    guard hasExitedReplica else { return }
+    throw Finding(
+      at: name,
+      "an exited replica cannot start while the others run; "
+        + "run `keelson compose restart \(name)` to restart all replicas")
+  }
+
   /// A pod like those that the workload's controller creates.
   public var pod: JSONValue {
     ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name)
