@@ -202,6 +202,17 @@ class ContainerFiles(ProjectCase):
         self.steps(("restart", 2))
         self.assertEqual(self.compose("ps", "job").stdout.count("running"), 2)
 
+    @lab.slow(20)
+    def test_restart_runs_an_exited_dependent_again(self):
+        self.write("compose.yaml", COUNTERS + """  migration:
+            image: busybox
+            command: sh -c 'echo >> /runs; echo run $$(wc -l < /runs)'
+            depends_on: {server: {condition: service_started, restart: true}}""")
+        for count, command in enumerate(["up -d", "restart server", "restart"], 1):
+            self.compose(*command.split())
+            self.kubectl("wait", "job/migration", "--for=condition=Complete")
+            self.assertIn(f"run {count}", self.compose("logs", "migration").stdout)
+
     @lab.slow(40)
     def test_files_stay_through_a_crash_and_a_reboot(self):
         self.write("compose.yaml", COUNTERS)

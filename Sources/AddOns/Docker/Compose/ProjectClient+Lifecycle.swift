@@ -18,9 +18,13 @@ extension ProjectClient {
   }
 
   /// Restarts the services that restart with one that has started since `before` was read.
-  public func restartDependents(since before: [ServiceWorkload]) async throws {
+  public func restartDependents(since before: [ServiceWorkload], includingExited: Bool = false)
+    async throws
+  {
     let all = try await workloads()
-    for workload in ServiceWorkload.dependentsToRestart(before: before, after: all) {
+    let dependents = ServiceWorkload.dependentsToRestart(
+      before: before, after: all, includingExited: includingExited)
+    for workload in dependents {
       guard workload.keepsFiles else {
         tell("warning: \(workload.name) was not restarted, because it would lose its files")
         continue

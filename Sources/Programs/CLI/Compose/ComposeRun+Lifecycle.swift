@@ -36,7 +36,8 @@ extension ComposeRun {
     try announceStop(of: workloads)
     let before = try await access.workloads()
     try await access.restart(workloads)
-    if !values.boolean("no-deps") { try await access.restartDependents(since: before) }
+    if values.boolean("no-deps") { return }
+    try await access.restartDependents(since: before, includingExited: true)
   }
 
   func kill() async throws {

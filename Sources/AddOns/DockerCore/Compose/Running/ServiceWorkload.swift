@@ -178,9 +178,11 @@ public struct ServiceWorkload: Sendable {
 
   /// Returns the workloads that must restart, because a command has restarted or replaced one of
   /// their dependencies but not them.
-  public static func dependentsToRestart(before: [Self], after: [Self]) -> [Self] {
+  public static func dependentsToRestart(before: [Self], after: [Self], includingExited: Bool)
+    -> [Self]
+  {
     func runs(_ workload: Self) -> [String] {
-      workload.containers.filter { $0.isRunning && !$0.isLeaving }.map {
+      workload.containers.filter { ($0.isRunning || includingExited) && !$0.isLeaving }.map {
         "\($0.pod) \($0.restarts)"
       }
     }
@@ -191,8 +193,11 @@ public struct ServiceWorkload: Sendable {
       let wasKilled = workload.containers.contains {
         $0.exitCode == 137 && earlier.contains("\($0.pod) \($0.restarts)")
       }
-      guard !workload.isOneOff, wasKilled || !runs(workload).isEmpty else { return false }
-      let isNew = !wasKilled && earlier.isDisjoint(with: runs(workload))
+      let current = runs(workload)
+      guard !workload.isOneOff, includingExited || wasKilled || !current.isEmpty else {
+        return false
+      }
+      let isNew = !wasKilled && !current.isEmpty && earlier.isDisjoint(with: current)
       let causes = workload.object.annotation(Mark.restartsWith)?.split(byte: " ") ?? []
       guard isNew || !restarted.isDisjoint(with: causes) else { return false }
       restarted.insert(workload.address.name[...])
