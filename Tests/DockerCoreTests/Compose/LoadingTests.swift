@@ -114,6 +114,13 @@ import Testing
     #expect(project.findings.count { "\($0)".contains("noexec,mode=700 has no effect") } == 1)
   }
 
+  @Test func `a named volume keeps its SELinux option, as in Docker Compose 5`() throws {
+    let folder = Folder(
+      "services: {web: {image: nginx, volumes: ['data:/d:Z']}}\nvolumes: {data: }")
+    #expect(try folder.web()["volumes"]?[0]?["bind"] == ["selinux": "Z"])
+    #expect(folder.findings.isEmpty)
+  }
+
   @Test func `a damaged file is refused, or its config makes the same objects`() throws {
     let folder = Folder(
       web: "ports: ['[::1]:80-81:90-91/udp', 7]", "volumes: ['./a:/b:ro', /c]", "user: 'a:1'",

@@ -35,7 +35,7 @@ extension LongSyntax {
       case "nocopy": mount["volume"] = written.with(["nocopy": true])
       case "shared", "rshared", "slave", "rslave", "private", "rprivate":
         bind["propagation"] = written.with(.string(String(option)))
-      case "z", "Z": if isPath(parts[0]) { bind["selinux"] = written.with(.string(String(option))) }
+      case "z", "Z": bind["selinux"] = written.with(.string(String(option)))
       // These matter only on macOS.
       case "rw", "cached", "delegated", "consistent": break
       default:
