@@ -1933,6 +1933,7 @@ function podRows(pods) {
 import { h } from "../core/dom.js";
 import { addressOf, go, route, visit } from "../core/route.js";
 import { VIEWS } from "../views/index.js";
+import { closeManifest } from "../views/resources.js";
 import { confirm } from "./dialog.js";
 import { closeInspector } from "./inspector.js";
 import { facts } from "./widgets.js";
@@ -1948,7 +1949,11 @@ const SHORTCUTS = {
   "/": () => document.getElementById("filter").focus(),
   n: () => document.getElementById("namespace").focus(),
   "?": showKeys,
-  Escape: () => (route.inspect ? closeInspector() : go({ filter: "" }, { replace: true })),
+  Escape() {
+    if (route.inspect) closeInspector();
+    else if (route.view === "resources" && route.of) closeManifest();
+    else go({ filter: "" }, { replace: true });
+  },
 };
 
 export function listenToKeyboard() {
@@ -3078,7 +3083,7 @@ dialog {
   font-weight: 500;
 
   &:hover { border-color: var(--strong-line); }
-  &:disabled { opacity: 0.6; }
+  &:disabled, &[aria-disabled="true"] { opacity: 0.6; }
   &.primary { border: 0; background: var(--ink, var(--accent)); color: var(--surface); }
 }
 
@@ -3488,6 +3493,8 @@ input, select, .button {
 .search input { flex: 1; font-family: var(--mono); }
 .value { align-content: start; overflow-wrap: anywhere; }
 [data-view="resources"] table { table-layout: auto; overflow-wrap: anywhere; }
+[data-view="resources"] td .link { scroll-margin-top: 64px; }
+.pager { position: sticky; top: 0; padding: 6px; }
 
 /* Why */
 
@@ -4316,6 +4323,9 @@ const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io";
 const FETCHED_MAX = 5000;
 const PAGE_ROWS = 100;
 
+/** The object whose YAML was just closed. Its link gets the focus when the list is shown. */
+let closed = "";
+
 export const resourcesView = {
   id: "resources",
   key: "r",
@@ -4336,6 +4346,17 @@ export const resourcesView = {
     ];
   },
 };
+
+export function closeManifest() {
+  closed = route.of;
+  go({ of: "" });
+}
+
+/** @param {HTMLElement} link */
+function restoreFocus(link) {
+  closed = "";
+  link.focus();
+}
 
 /** @returns {Promise<Resource[]>} */
 async function discover() {
@@ -4391,7 +4412,9 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
       .filter((_, index) => !columns[index].priority)
       .map((cell) => String(cell ?? ""));
     const of = `${namespace}/${name}`;
-    const link = h("button.link", { "data-item": of, onclick: () => go({ of }) }, first || name);
+    const drawn = of === closed && restoreFocus;
+    const link = h("button.link", { "data-item": of, onclick: () => go({ of }), drawn },
+      first || name);
     return [namespace, link, ...rest].slice(skipped);
   });
   return [
@@ -4405,11 +4428,16 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
 /** @param {number} page @param {number} rowCount */
 function pager(page, rowCount) {
   const [first, last] = [(page - 1) * PAGE_ROWS + 1, Math.min(page * PAGE_ROWS, rowCount)];
-  /** @param {string} label @param {number} target @param {boolean} disabled */
-  const step = (label, target, disabled) => {
-    return button(label, () => go({ page: String(target) }), { disabled });
+  /** @param {string} label @param {number} target @param {boolean} isDisabled */
+  const step = (label, target, isDisabled) => {
+    const turn = () => {
+      go({ page: String(target) });
+      document.querySelector("main")?.scrollTo(0, 0);
+    };
+    // A button with the `disabled` attribute would lose the focus.
+    return button(label, isDisabled ? null : turn, { "aria-disabled": isDisabled });
   };
-  return h("div.row.pager", {},
+  return h("div.row.card.pager", {},
     step("Previous", page - 1, page === 1),
     step("Next", page + 1, last === rowCount),
     h("small", { role: "status" }, `${grouped(first)}–${grouped(last)} of ${grouped(rowCount)}`));
@@ -4424,7 +4452,7 @@ function manifest(resource, [namespace, name]) {
   const text = source.value?.replace(/^ {2}managedFields:\n( {2}[ -].*\n)*/m, "");
   const yaml = h("pre.yaml", {}, text);
   return h("section.card.panel", { key: path },
-    h("div.spread", {}, h("h2", {}, name), button("Back to the list", () => go({ of: "" }))),
+    h("div.spread", {}, h("h2", {}, name), button("Back to the list", closeManifest)),
     placeholder(source) ?? (resource.id === "secrets"
       ? h("details", {}, h("summary", {}, "Show the Secret and its values"), yaml)
       : yaml));

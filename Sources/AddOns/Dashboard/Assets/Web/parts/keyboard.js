@@ -3,6 +3,7 @@
 import { h } from "../core/dom.js";
 import { addressOf, go, route, visit } from "../core/route.js";
 import { VIEWS } from "../views/index.js";
+import { closeManifest } from "../views/resources.js";
 import { confirm } from "./dialog.js";
 import { closeInspector } from "./inspector.js";
 import { facts } from "./widgets.js";
@@ -18,7 +19,11 @@ const SHORTCUTS = {
   "/": () => document.getElementById("filter").focus(),
   n: () => document.getElementById("namespace").focus(),
   "?": showKeys,
-  Escape: () => (route.inspect ? closeInspector() : go({ filter: "" }, { replace: true })),
+  Escape() {
+    if (route.inspect) closeInspector();
+    else if (route.view === "resources" && route.of) closeManifest();
+    else go({ filter: "" }, { replace: true });
+  },
 };
 
 export function listenToKeyboard() {

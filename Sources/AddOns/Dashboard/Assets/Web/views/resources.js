@@ -20,6 +20,9 @@ const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io";
 const FETCHED_MAX = 5000;
 const PAGE_ROWS = 100;
 
+/** The object whose YAML was just closed. Its link gets the focus when the list is shown. */
+let closed = "";
+
 export const resourcesView = {
   id: "resources",
   key: "r",
@@ -40,6 +43,17 @@ export const resourcesView = {
     ];
   },
 };
+
+export function closeManifest() {
+  closed = route.of;
+  go({ of: "" });
+}
+
+/** @param {HTMLElement} link */
+function restoreFocus(link) {
+  closed = "";
+  link.focus();
+}
 
 /** @returns {Promise<Resource[]>} */
 async function discover() {
@@ -95,7 +109,9 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
       .filter((_, index) => !columns[index].priority)
       .map((cell) => String(cell ?? ""));
     const of = `${namespace}/${name}`;
-    const link = h("button.link", { "data-item": of, onclick: () => go({ of }) }, first || name);
+    const drawn = of === closed && restoreFocus;
+    const link = h("button.link", { "data-item": of, onclick: () => go({ of }), drawn },
+      first || name);
     return [namespace, link, ...rest].slice(skipped);
   });
   return [
@@ -109,11 +125,16 @@ function list(resource, { columnDefinitions: columns, rows, metadata }) {
 /** @param {number} page @param {number} rowCount */
 function pager(page, rowCount) {
   const [first, last] = [(page - 1) * PAGE_ROWS + 1, Math.min(page * PAGE_ROWS, rowCount)];
-  /** @param {string} label @param {number} target @param {boolean} disabled */
-  const step = (label, target, disabled) => {
-    return button(label, () => go({ page: String(target) }), { disabled });
+  /** @param {string} label @param {number} target @param {boolean} isDisabled */
+  const step = (label, target, isDisabled) => {
+    const turn = () => {
+      go({ page: String(target) });
+      document.querySelector("main")?.scrollTo(0, 0);
+    };
+    // A button with the `disabled` attribute would lose the focus.
+    return button(label, isDisabled ? null : turn, { "aria-disabled": isDisabled });
   };
-  return h("div.row.pager", {},
+  return h("div.row.card.pager", {},
     step("Previous", page - 1, page === 1),
     step("Next", page + 1, last === rowCount),
     h("small", { role: "status" }, `${grouped(first)}–${grouped(last)} of ${grouped(rowCount)}`));
@@ -128,7 +149,7 @@ function manifest(resource, [namespace, name]) {
   const text = source.value?.replace(/^ {2}managedFields:\n( {2}[ -].*\n)*/m, "");
   const yaml = h("pre.yaml", {}, text);
   return h("section.card.panel", { key: path },
-    h("div.spread", {}, h("h2", {}, name), button("Back to the list", () => go({ of: "" }))),
+    h("div.spread", {}, h("h2", {}, name), button("Back to the list", closeManifest)),
     placeholder(source) ?? (resource.id === "secrets"
       ? h("details", {}, h("summary", {}, "Show the Secret and its values"), yaml)
       : yaml));
