@@ -42,9 +42,20 @@ import Testing
   @Test func `a service that becomes a Job loses its Deployment and its old alias`() throws {
     let old = Translation(try Folder(web: "restart: always", "container_name: front").project())
     let new = Translation(try Folder(web: "restart: no").project())
-    #expect(inventory(old.objects).stale(for: old, recreating: false) == [])
-    let stale = inventory(old.objects).stale(for: new, recreating: false)
+    let pod: JSONValue = [
+      "kind": "Pod", "metadata": ["name": "a", "labels": [Mark.service: "web"]],
+    ]
+    #expect(inventory(old.objects + [pod]).stale(for: old, recreating: false) == [])
+    let stale = inventory(old.objects + [pod]).stale(for: new, recreating: false)
     #expect(stale.map(\.description) == ["Deployment shop/web", "Service shop/front"])
+  }
+
+  @Test(arguments: [(1, ["Deployment"]), (0, [])])
+  func `a Deployment is replaced if it should have pods and has none`(scale: Int, stale: [String])
+    throws
+  {
+    let same = Translation(try Folder(web: "restart: always", "scale: \(scale)").project())
+    #expect(inventory(same.objects).stale(for: same, recreating: false).map(\.kind) == stale)
   }
 
   @Test func `a service of another profile is no orphan`() throws {
