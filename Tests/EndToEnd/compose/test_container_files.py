@@ -123,6 +123,16 @@ class ContainerFiles(ProjectCase):
         self.steps(("stop; start", 2))
         self.kubectl("delete", "quota", "memory")
 
+    @lab.slow(20)
+    def test_every_verb_works_under_a_minimum_request(self):
+        self.write("compose.yaml", COUNTERS)
+        self.steps(("up -d", 1))
+        limits = [{"type": "Container", "min": {"memory": "16Mi"}, "default": {"memory": "64Mi"}}]
+        lab.cluster.call("POST", "/api/v1/namespaces/shop/limitranges",
+                         {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "floor"}, "spec": {"limits": limits}})
+        self.steps(("up -d --force-recreate", 1), ("stop; start", 2), ("kill; up -d", 3))
+        self.kubectl("delete", "limitrange", "floor")
+
     def test_a_refused_start_keeps_the_job_and_its_files(self):
         self.write("compose.yaml", COUNTERS.replace("job: *all", "job: {<<: *all, ipc: 'service:server'}"))
         self.compose("up", "-d")

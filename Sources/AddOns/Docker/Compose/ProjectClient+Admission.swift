@@ -36,6 +36,22 @@ extension ProjectClient {
       try await Task.sleep(for: .milliseconds(200))
     }
   }
+
+  /// Creates a helper pod. It requests no resources, unless a LimitRange forbids that.
+  func createHelper(_ pod: JSONValue, waitsForQuota: Bool = false) async throws {
+    func create(_ pod: JSONValue) async throws {
+      if waitsForQuota { return try await createWaitingForQuota(pod) }
+      try await client.create(pod, in: pod.address.collectionPath)
+    }
+    do {
+      try await create(pod)
+    } catch let failure as APIFailure where failure.status == 403 && !failure.exceedsQuota {
+      let containers = pod.at("spec", "containers").elements.map {
+        $0.merging(["resources": ["requests": .null]])
+      }
+      try await create(pod.merging(["spec": ["containers": .array(containers)]]))
+    }
+  }
 }
 
 /// Kubernetes identifies a quota's refusal only by its message, such as

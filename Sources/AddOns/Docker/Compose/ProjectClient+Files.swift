@@ -12,7 +12,7 @@ extension ProjectClient {
   func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
     do {
       if let pod = workload.placeholderWithCopy, try await !updatePlaceholder(pod) {
-        try await createWaitingForQuota(pod)
+        try await createHelper(pod, waitsForQuota: true)
       }
     } catch let failure as APIFailure {
       throw workload.lossOfFiles(if: "started", failure)
@@ -25,7 +25,7 @@ extension ProjectClient {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
       if try await updatePlaceholder(pod) { return }
-      try await client.create(pod, in: pod.address.collectionPath)
+      try await createHelper(pod)
     } catch let failure as APIFailure {
       if !failure.isQuotaFull { throw workload.lossOfFiles(if: change, failure) }
     }
@@ -40,7 +40,7 @@ extension ProjectClient {
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
-      try await createWaitingForQuota(pod)
+      try await createHelper(pod, waitsForQuota: true)
     } catch let failure as APIFailure {
       throw Finding(
         at: workload.name,

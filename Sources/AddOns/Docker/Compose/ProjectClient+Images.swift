@@ -60,7 +60,9 @@ extension ProjectClient {
       tell("warning: \(service.field.warning(message))")
     }
     do {
-      try await replace(pod)
+      // An interrupted command may have left this pod.
+      try await removeHelper(pod.address)
+      try await createHelper(pod)
     } catch let failure as APIFailure where failure.status == 403 {
       warn("\(failure)")
       return nil

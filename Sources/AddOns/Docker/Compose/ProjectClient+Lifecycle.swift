@@ -6,12 +6,6 @@ import KubeClientCore
 import Objects
 
 extension ProjectClient {
-  /// Creates a helper pod. An interrupted command may have left one with the same name.
-  func replace(_ pod: JSONValue) async throws {
-    try await removeHelper(pod.address)
-    try await client.create(pod, in: pod.address.collectionPath)
-  }
-
   /// Deletes a helper pod, but not a user's pod of the same name.
   func removeHelper(_ pod: ObjectAddress) async throws {
     if try await client.get(pod.path)?.label(Mark.project) == name { try await remove([pod]) }
