@@ -95,6 +95,10 @@ class ContainerFiles(ProjectCase):
         self.steps(("up -d", 1))
         self.compose("exec", "-T", "job", "touch", "/crash", input="", check=False)
         self.kubectl("wait", "job/job", "--for=condition=Failed")
+        self.enforce("restricted")
+        self.assertIn("job: not started", self.refusal("restart"))
+        self.await_starts("a refused restart", server=2)
+        self.enforce("privileged")
         self.compose("stop", "server")
         before = pods()
         self.enforce("restricted")
@@ -103,7 +107,8 @@ class ContainerFiles(ProjectCase):
         self.compose("stop")
         self.assertEqual(pods(), before)
         self.enforce("privileged")
-        self.steps(("start", 2))
+        self.compose("start")
+        self.await_starts("start", job=2, server=3)
 
     @lab.slow(30)
     def test_files_stay_under_a_quota_that_is_exactly_used(self):

@@ -41,7 +41,7 @@ extension ProjectClient {
   /// Starts services in dependency order. `all` contains the services that they wait for.
   public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
-      try await concurrently(group) { workload in
+      try await independently(group) { workload in
         try await awaitDependencies(of: workload, among: all)
         try await start(workload, keepsRunning: workload.isActive && !workload.isStuck)
       }
@@ -52,7 +52,7 @@ extension ProjectClient {
   public func restart(_ workloads: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
       // The restart of an earlier group can end containers of this one.
-      try await concurrently(self.workloads(group.map(\.address.name))) { workload in
+      try await independently(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
         }
@@ -60,6 +60,27 @@ extension ProjectClient {
         try await reach(Goal(.started, of: workload), at: workload.name)
       }
     }
+  }
+
+  /// Changes services in parallel. A failure cancels no other change, which could leave a service
+  /// stopped or without its placeholder.
+  func independently(
+    _ workloads: [ServiceWorkload],
+    _ change: @escaping @Sendable (ServiceWorkload) async throws -> Void
+  ) async throws {
+    let failures = await withTaskGroup(of: (any Error)?.self) { tasks in
+      for workload in workloads {
+        tasks.addTask {
+          do { try await change(workload) } catch { return error }
+          return nil
+        }
+      }
+      var failures: [any Error] = []
+      for await case let failure? in tasks { failures.append(failure) }
+      return failures
+    }
+    for failure in failures.dropLast() { tell("Error: \(failure)") }
+    if let failure = failures.last { throw failure }
   }
 
   private func start(_ workload: ServiceWorkload, keepsRunning: Bool) async throws {

@@ -10,20 +10,9 @@ extension ProjectClient {
       for workload in group where keepingFiles && workload.isActive {
         try await reserveFiles(ofActive: workload, before: "stopped")
       }
-      // One failure must not cancel another service between its stop and its reservation.
-      let failures = await withTaskGroup(of: (any Error)?.self) { tasks in
-        for workload in group where workload.isActive || workload.isStopped {
-          tasks.addTask {
-            do { try await stop(workload, keepingFiles: keepingFiles) } catch { return error }
-            return nil
-          }
-        }
-        var failures: [any Error] = []
-        for await case let failure? in tasks { failures.append(failure) }
-        return failures
+      try await independently(group.filter { $0.isActive || $0.isStopped }) {
+        try await stop($0, keepingFiles: keepingFiles)
       }
-      for failure in failures.dropLast() { tell("Error: \(failure)") }
-      if let failure = failures.last { throw failure }
     }
   }
 
