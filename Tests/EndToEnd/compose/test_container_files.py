@@ -1,6 +1,7 @@
 """Files outside of volumes. Docker keeps them until it removes or recreates the container."""
 
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import lab
@@ -192,6 +193,19 @@ class ContainerFiles(ProjectCase):
         self.assertEqual(self.kubectl("get", "job/job", "--output=jsonpath={.spec.suspend}").stdout, "true")
         self.kubectl("delete", "quota", "none")
         self.steps(("up -d", 2))
+
+    @lab.slow(30)
+    def test_up_fails_if_the_service_is_stopped_before_it_has_a_pod(self):
+        self.write("compose.yaml", COUNTERS)
+        self.compose("up", "-d", "job")
+        self.kubectl("create", "quota", "none", "--hard=count/pods=0")
+        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.count/pods}")
+        with ThreadPoolExecutor() as pool:
+            errors = pool.submit(self.refusal, "up", "-d", "server")
+            lab.until(lambda: self.kubectl("get", "deployments", "--output=name").stdout, "the Deployment")
+            self.compose("stop", "server")
+            self.assertIn("has been stopped", errors.result())
+        self.kubectl("delete", "quota", "none")
 
     @lab.slow(30)
     def test_start_tries_again_instead_of_repeating_an_earlier_error(self):

@@ -11,9 +11,7 @@ extension ProjectClient {
   /// that, the next command finds a stopped service that still has its files.
   func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
     do {
-      if let pod = workload.placeholderWithCopy, try await !updatePlaceholder(pod) {
-        try await createHelper(pod, waitsForQuota: true)
-      }
+      if let pod = workload.placeholderWithCopy { try await reserve(pod, waitsForQuota: true) }
     } catch let failure as APIFailure {
       throw workload.lossOfFiles(if: "started", failure)
     }
@@ -24,8 +22,7 @@ extension ProjectClient {
   func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
-      if try await updatePlaceholder(pod) { return }
-      try await createHelper(pod)
+      try await reserve(pod, waitsForQuota: false)
     } catch let failure as APIFailure {
       if !failure.isQuotaFull { throw workload.lossOfFiles(if: change, failure) }
     }
@@ -40,12 +37,22 @@ extension ProjectClient {
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
-      try await createHelper(pod, waitsForQuota: true)
+      try await reserve(pod, waitsForQuota: true)
     } catch let failure as APIFailure {
       throw Finding(
         at: workload.name,
         "stopped, and loses its files outside of volumes unless `start` or another `stop` "
           + "succeeds within five minutes: \(failure)")
+    }
+  }
+
+  private func reserve(_ pod: JSONValue, waitsForQuota: Bool) async throws {
+    if try await updatePlaceholder(pod) { return }
+    do {
+      try await createHelper(pod, waitsForQuota: waitsForQuota)
+    } catch let failure as APIFailure where failure.status == 409 {
+      // Another command may have created it.
+      guard try await updatePlaceholder(pod) else { throw failure }
     }
   }
 

@@ -36,10 +36,12 @@ extension ProjectClient {
   /// Waits for a controller to create the missing pod, and fails if the server refuses that pod.
   private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
     let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
+    guard progress == .missingPod else { return progress }
+    guard let workload = try await workloads([goal.service]).first, !workload.isStopped else {
+      return .failed("the service has been stopped or removed")
+    }
     // A terminating pod can delay its successor, and counts against a quota.
-    guard progress == .missingPod, let workload = try await workloads([goal.service]).first,
-      !workload.containers.contains(where: \.isLeaving)
-    else { return progress }
+    guard !workload.containers.contains(where: \.isLeaving) else { return progress }
     return await refusal(of: workload.pod, isReplacement: false).map { .failed($0) } ?? progress
   }
 

@@ -21,7 +21,9 @@ extension ProjectClient {
       try await client.perform(workload.stopping(after: hold(workload)))
       _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
     }
-    if keepingFiles { try await reserveFiles(ofStopped: workload) }
+    // A service without pods has no files that this command could lose.
+    let hadNoPod = workload.isActive && workload.containers.isEmpty
+    if keepingFiles, !hadNoPod { try await reserveFiles(ofStopped: workload) }
     if workload.isActive { tell("\(workload.name) stopped") }
   }
 }
