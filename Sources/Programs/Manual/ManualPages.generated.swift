@@ -11430,8 +11430,9 @@ with the same files. If the cluster refuses that pod, the command fails before i
 after the service has started, so a `count/pods` quota needs room for both.
 
 `up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
-has a static address on its network. Scaling down removes the replicas that were added last; after a `stop`, it can remove
-any replica of a Deployment. Scaling up can reuse the files of removed replicas. As in Docker, scaling to 0 discards them.
+has a static address on its network. Scaling down removes the replicas that were added last. If that order is unknown, as for
+a Deployment after a `stop`, `up` prints a warning. Scaling up reuses the files of removed replicas, unless the service has
+had no replicas for five minutes.
 
 Put important data in volumes. Other files are not backed up, and can be lost if a pod is evicted or deleted with kubectl.
 They are not kept at all if the project has no node (see `--node`), or if a LimitRange sets an `ephemeral-storage` limit.

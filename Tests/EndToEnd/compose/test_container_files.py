@@ -65,9 +65,23 @@ class ContainerFiles(ProjectCase):
         self.write("compose.yaml", COUNTERS)
         pods = {}
         for count in 1, 2, 3, 6, 3, 2, 1:
-            self.compose("up", "-d", "--scale", f"server={count}", "server")
+            self.assertNotIn("warning", self.compose("up", "-d", "--scale", f"server={count}", "server").stderr)
             lab.until(lambda count=count: len(self.pod("server").split()) == count, f"{count} replicas")
             self.assertEqual(pods.setdefault(count, self.pod("server")), self.pod("server"))
+
+    @lab.slow(20)
+    def test_scaling_down_warns_after_a_stop_and_can_be_undone(self):
+        self.write("compose.yaml", COUNTERS)
+        self.compose("up", "-d", "--scale", "server=2", "server")
+        for index in "12":
+            self.compose("exec", "-T", "--index", index, "server", "sh", "-c", f"echo {index} > /mark", input="")
+        self.compose("stop")
+        self.compose("start")
+        self.assertIn("scale up to 2 again", self.compose("up", "-d", "server").stderr)
+        lab.until(lambda: len(objects("shop", "pods")) == 1, "one replica")
+        self.compose("up", "-d", "--scale", "server=2", "server")
+        marks = [self.compose("exec", "-T", "--index", index, "server", "cat", "/mark", input="").stdout for index in "12"]
+        self.assertCountEqual(marks, ["1\n", "2\n"])
 
     @lab.slow(30)
     def test_stop_does_not_lose_files_silently(self):

@@ -193,11 +193,19 @@ public struct ProjectStart: Sendable {
     }
     try await access.write(workload: wanted, over: existing)
     if let existing { try await access.release(existing.containers, of: existing) }
-    if let existing, filesName(of: service) != nil, !rerun.contains(existing.address) {
-      do { try existing.checkReplicas() } catch { access.tell("warning: \(error)") }
-    }
+    if let existing, filesName(of: service) != nil { warn(aboutReplicasOf: existing, as: service) }
     try await reach(.started, of: service)
     if let existing { try await access.removeHelper(existing.placeholderAddress) }
+  }
+
+  private func warn(aboutReplicasOf existing: ServiceWorkload, as service: Service) {
+    if existing.removesAnyReplica(scalingTo: service.replicas) {
+      access.tell(
+        "warning: scaling down can remove any replica of \(service.name); "
+          + "to recover its files outside of volumes, scale up to \(existing.replicas) again")
+    }
+    guard !rerun.contains(existing.address) else { return }
+    do { try existing.checkReplicas() } catch { access.tell("warning: \(error)") }
   }
 
   /// Returns the name of the existing containers' files, unless the containers are recreated.

@@ -18,7 +18,7 @@ public struct Container: Hashable, Sendable {
   public let isHeld: Bool
   /// Whether the container has failed repeatedly, and the node is waiting to restart it.
   let isBackingOff: Bool
-  let hasDeletionCost: Bool
+  let deletionCost: Int?
   let imageID: String
   let spec: JSONValue
   let hostAddress: String
@@ -48,7 +48,7 @@ public struct Container: Hashable, Sendable {
     restarts = Int(status["containerStatuses"]?[0]?["restartCount"]?.int64 ?? 0)
     state = Self.state(status)
     isHeld = object.annotation(ContainerControl.stopAnnotation) != nil
-    hasDeletionCost = object.annotation(Mark.deletionCost) != nil
+    deletionCost = object.annotation(Mark.deletionCost).flatMap { Int($0) }
     let own = status["containerStatuses"]?[0] ?? [:]
     (isBackingOff, imageID) = (
       own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""

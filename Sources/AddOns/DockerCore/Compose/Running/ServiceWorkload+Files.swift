@@ -29,11 +29,17 @@ extension ServiceWorkload {
   public func preferringCurrentReplicas(to count: Int) -> [APIWrite] {
     guard address.kind == "Deployment", count > replicas else { return [] }
     let cost = JSONValue.string(String(Int(Int32.max) - replicas))
-    return containers.filter { !$0.hasDeletionCost }.map {
+    return containers.filter { $0.deletionCost == nil }.map {
       .patch(
         ObjectAddress("v1", "Pod", namespace: address.namespace, name: $0.pod),
         ["metadata": ["annotations": [Mark.deletionCost: cost]]])
     }
+  }
+
+  /// Returns true if scaling down may remove other replicas than those that were added last.
+  public func removesAnyReplica(scalingTo count: Int) -> Bool {
+    guard address.kind == "Deployment", count > 0, count < replicas else { return false }
+    return containers.count { $0.deletionCost ?? 0 >= Int(Int32.max) - count } != count
   }
 
   /// The address of a completed pod that refers to the files while the service is stopped.
