@@ -62,7 +62,7 @@ extension ProjectClient {
     do {
       // An interrupted command may have left this pod.
       try await removeHelper(pod.address)
-      try await createHelper(pod)
+      try await createHelper(pod, waitsForQuota: true)
     } catch let failure as APIFailure where failure.status == 403 {
       warn("\(failure)")
       return nil
