@@ -11426,8 +11426,9 @@ recreate it. The node stores them in `container-files` in its data directory, an
 the service's last pod. So a stopped service has a completed pod, `SERVICE-stopped`, which you must not delete.
 
 That pod also exists while a command replaces the service's pods. If the command is interrupted, `start` or `up` continues
-with the same files. If the cluster refuses that pod, the command fails before it deletes anything. The pod is deleted only
-after the service has started, so a `count/pods` quota needs room for both.
+with the same files. If the cluster refuses that pod, the command fails before it deletes the service's pods. Under a quota
+that is full but not exceeded, `stop` creates the pod after the service has stopped. The pod is deleted only after the
+service has started, so a `count/pods` quota needs room for both.
 
 `up` can restart an unchanged service, with its files, when you scale it or add a service that shares its namespaces or
 has a static address on its network. Scaling down removes the replicas that were added last. If that order is unknown, as for
