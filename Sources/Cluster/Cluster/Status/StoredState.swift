@@ -64,6 +64,10 @@ extension NodeHealth {
       let type = condition["type"]?.string ?? ""
       if type == "Ready", condition["status"] == "False" {
         notReady = condition["message"]?.string ?? "no reason given"
+      } else if type == NodeReport.containersUnavailable, condition["status"] == "True",
+        report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
+      {
+        containerFailure = condition["message"]?.string
       } else if hasHeartbeat, Pressure(rawValue: type) != nil, condition["status"] == "True" {
         pressures.append(type)
       }

@@ -66,8 +66,8 @@ struct ClusterOptions {
     flags.declare(
       "runtime", .text,
       help: "how to run pods: \"containers\", or \"process\" to run them directly on the "
-        + "host (default: keep the current setting; a new cluster uses containers if the "
-        + "host supports them)")
+        + "host (default: keep the current setting; a new cluster uses containers if "
+        + "you are root)")
     flags.declare(
       "cluster-cidr", .text,
       help: "CIDR range for pod addresses; each node gets a /24 "

@@ -26,7 +26,6 @@ struct ClusterPlanning {
     }
     var plan = try earlier ?? newStorePlan()
     if options.isStoreOnly { return try recordStorePlan(plan, replacing: earlier) }
-    let isFirstUp = plan.isStandaloneStore
     try activateAll(in: &plan)
     try options.apply(to: &plan)
     if plan.membership == nil {
@@ -35,9 +34,7 @@ struct ClusterPlanning {
       try addComponents(to: &plan)
       try addAPIServers(to: &plan)
     }
-    if plan.roles.contains(.node) {
-      settleRuntime(&plan.nodeSettings.runtime, isOpen: isFirstUp && options.runtime == nil)
-    }
+    if plan.roles.contains(.node) { printRuntime(plan.nodeSettings.runtime) }
     var recorded = earlier
     let network = NetworkPlanning(folder: folder, options: options, earlier: earlier, steps: steps)
     try network.settle(&plan) { plan in
@@ -84,7 +81,7 @@ struct ClusterPlanning {
     plan.activateAll()
     if isFirstUp {
       plan.grow(toNodes: options.nodes ?? 1)
-      plan.nodeSettings.runtime = .containers
+      plan.nodeSettings.runtime = NodeDirectory.defaultRuntime
     }
     for server in plan.apiServers { try requireFree(server.port, for: server.name) }
   }
@@ -156,23 +153,15 @@ struct ClusterPlanning {
     return plan
   }
 
-  /// Chooses and prints the pod runtime. It falls back to processes only if no runtime was chosen
-  /// yet: pods that were meant to be containers must never run without isolation.
-  private func settleRuntime(_ runtime: inout RuntimeClass, isOpen: Bool) {
-    guard runtime == .containers else {
-      return steps.done("runtime", "process: pods run directly on the host, without containers")
+  private func printRuntime(_ runtime: RuntimeClass) {
+    if runtime == .process {
+      let reason = Machine.userID == 0 ? "" : " (only root can run containers)"
+      steps.done("runtime", "process: pods run directly on the host, without containers" + reason)
+    } else if let failure = NodeDirectory(folder.path).obstacleToContainers() {
+      steps.done("runtime", "containers, but containers cannot start: \(failure.message)")
+    } else {
+      steps.done("runtime", "containers")
     }
-    guard let obstacle = NodeDirectory(folder.path).obstacleToContainers() else {
-      return steps.done("runtime", "containers")
-    }
-    guard isOpen else {
-      return steps.done("runtime", "containers, but containers cannot start: \(obstacle.message)")
-    }
-    runtime = .process
-    steps.done(
-      "runtime",
-      "process: pods run directly on the host because containers cannot start: " + obstacle.message)
-    steps.done("", "after fixing this, run keelson up --runtime containers")
   }
 
   private func describe(_ plan: ClusterPlan) -> String {

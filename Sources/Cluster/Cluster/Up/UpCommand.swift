@@ -1,7 +1,9 @@
 import Base
 import ClusterCore
 public import CommandKit
+import EventLoop
 import Linux
+import NodeAgent
 import NodeAgentCore
 import StoreClient
 
@@ -73,13 +75,29 @@ extension Command {
         if values.boolean("demo") {
           try await Demo(plan: plan, folder: folder, loop: loop, steps: steps).run()
         }
-        steps.heading("Cluster ready in \(seconds(steps.elapsed)) s:")
-        let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
-        say(view.text, terminator: "")
-        if plan.roles.contains(.controlPlane) { say(try hints(plan, folder)) }
+        try await printSummary(of: plan, in: folder, loop: loop, steps: steps)
         return try recordSupervisor(of: folder, values)
       }
     }
+  }
+
+  private static func printSummary(
+    of plan: ClusterPlan, in directory: ClusterDirectory, loop: EventLoop, steps: Steps
+  ) async throws {
+    let usesContainers = !plan.nodes.isEmpty && plan.nodeSettings.runtime == .containers
+    let failure = usesContainers ? NodeDirectory(directory.path).obstacleToContainers() : nil
+    steps.heading("Cluster \(failure == nil ? "ready" : "started") in \(seconds(steps.elapsed)) s:")
+    say(try await ClusterStatus.read(plan, folder: directory, loop: loop).text, terminator: "")
+    if plan.roles.contains(.controlPlane) { say(try hints(plan, directory)) }
+    guard let failure else { return }
+    complain(
+      """
+
+      Warning: containers cannot start: \(failure.message)
+      Pods that name an image stay Pending until you fix this and run 'keelson up' again.
+      To run their commands directly on this host instead, without their images and without \
+      isolation, run 'keelson up --runtime process'.
+      """)
   }
 
   public static let down = Command(

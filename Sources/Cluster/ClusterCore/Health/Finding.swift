@@ -53,6 +53,7 @@ public struct Finding: Hashable, Sendable {
     case apiAddressDown = "VirtualIPDown"
     case apiAddressConflict = "VirtualIPConflict"
     case nodeNotReady = "NodeNotReady"
+    case containersUnavailable = "ContainersUnavailable"
     case nodePressure = "NodePressure"
     case diskAlmostFull = "DiskAlmostFull"
     case networkProblem = "NetworkProblem"

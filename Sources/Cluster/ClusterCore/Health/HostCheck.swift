@@ -260,7 +260,13 @@ struct HostCheck {
         .nodeNotReady, subject: node.name, "node \(node.name) is not ready: \($0)",
         fix: "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
     }
-    return [notReady].compactMap(\.self)
+    let containers = node.containerFailure.map {
+      finding(
+        .containersUnavailable, subject: node.name,
+        "node \(node.name) cannot start containers: \($0)",
+        fix: "fix this\(onHost), then run 'keelson up'")
+    }
+    return [notReady, containers].compactMap(\.self)
       + node.pressures.map { pressure in
         let resource =
           ["DiskPressure": "disk space or inodes", "MemoryPressure": "memory"][pressure]

@@ -122,6 +122,7 @@ extension NodeHealth {
     guard let name = json["name"]?.string else { return nil }
     self.init(name: name, hasHeartbeat: json["hasHeartbeat"] == true)
     notReady = json["notReady"]?.string
+    containerFailure = json["containerFailure"]?.string
     pressures = json["pressures"]?.list(\.string) ?? []
     version = json["version"]?.string ?? ""
   }
@@ -129,6 +130,7 @@ extension NodeHealth {
   var json: JSONValue {
     [
       "name": .string(name), "hasHeartbeat": .bool(hasHeartbeat), "notReady": .optional(notReady),
+      "containerFailure": .optional(containerFailure),
       "pressures": .array(pressures.map(JSONValue.string)), "version": .string(version),
     ]
   }

@@ -139,6 +139,8 @@ public struct NodeHealth: Hashable, Sendable {
   public var hasHeartbeat: Bool
   /// The agent's reason why the node is not ready.
   public var notReady: String?
+  /// The reason why containers cannot start, on a node whose runtime is `containers`.
+  public var containerFailure: String?
   /// The pressure conditions that are true, such as `DiskPressure`.
   public var pressures: [String] = []
   /// The agent's Keelson version, or "" if it has not reported one.

@@ -85,7 +85,7 @@ public struct AgentFlags {
       "runtime", .text,
       help: "runtime for pods that have no RuntimeClass: \"containers\" or \"process\"; "
         + "\"process\" runs pods directly on the host (default: the runtime that this node last "
-        + "used; on a new node, containers if the host supports them)")
+        + "used; on a new node, containers if you are root)")
     flags.declare(
       "host-processes", .text, default: "on",
       help: "allow pods to run directly on the host, without a container: on or off; does "

@@ -37,13 +37,16 @@ public struct NodeDirectory: Sendable {
   /// Tells whether an agent has ever worked here.
   public var isUsed: Bool { Files.exists(podsPath) }
 
-  /// Returns the runtime class that the node had so far. A new node gets containers if its host can
-  /// run them.
+  /// The runtime of a new node. It does not depend on whether containers can start, because the
+  /// commands of an image must never run as root on the host unless the user chose that.
+  public static var defaultRuntime: RuntimeClass { Machine.userID == 0 ? .containers : .process }
+
+  /// Returns the runtime that the node last used, or the default for a new node.
   public func runtime() throws(HostFailure) -> RuntimeClass {
     guard Files.exists(runtimePath) else {
-      // A folder that was used and has no mark is older than containers.
+      // A used directory without this file is from a release that had no containers.
       guard !Files.exists(leasePath), try pods().isEmpty else { return .process }
-      return obstacleToContainers() == nil ? .containers : .process
+      return Self.defaultRuntime
     }
     let mark = try trying(to: "read \(runtimePath)") { () throws(Errno) in
       try Files.read(runtimePath).text

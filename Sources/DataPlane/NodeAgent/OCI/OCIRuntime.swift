@@ -48,7 +48,8 @@ public struct OCIRuntime: Sendable {
     for name in ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"] where !ContainerHost.ownCapabilities.holds(name)
     {
       throw HostFailure(
-        "containers require the capability \(name), which this process does not have")
+        "containers require the capability \(name), which this process does not have: "
+          + "if Keelson runs in a container, start that with --privileged")
     }
     // An older one cannot always tell a mount from a folder, and a removal would reach through it.
     let release = try trying(to: "read the kernel version") { () throws(Errno) in
@@ -64,11 +65,18 @@ public struct OCIRuntime: Sendable {
         hierarchy.mode != .v2 || hierarchy.unifiedControllers.contains(controller)
       else {
         throw HostFailure(
-          "containers require the \(controller) cgroup controller, which is not enabled on this host"
-        )
+          "containers require the \(controller) cgroup controller, which is not enabled: "
+            + (hierarchy.mode == .none
+              ? "run 'mount -t cgroup2 none /sys/fs/cgroup'"
+              : "add cgroup_enable=\(controller) to the kernel command line "
+                + "(/boot/firmware/cmdline.txt on Raspberry Pi OS), and reboot"))
       }
-      _ = try trying(to: "write to the cgroups in \(mount)") { () throws(Errno) in
-        try Files.open(mount + "/cgroup.procs", .write)
+      do throws(Errno) {
+        _ = try Files.open(mount + "/cgroup.procs", .write)
+      } catch {
+        throw HostFailure(
+          "cannot write to the cgroups in \(mount) (\(error)): mount them read-write; "
+            + "if Keelson runs in a container, start that with --privileged")
       }
     }
     var folder = nodeFolder
@@ -79,7 +87,7 @@ public struct OCIRuntime: Sendable {
     guard space.fileSystem != overlayFileSystem else {
       throw HostFailure(
         "\(nodeFolder) is on overlayfs, which cannot store container root file systems: "
-          + "choose a directory on another file system")
+          + "use --dir to choose a directory on another file system, such as a Docker volume")
     }
   }
 
