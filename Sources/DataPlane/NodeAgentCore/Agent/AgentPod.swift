@@ -223,6 +223,9 @@ struct AgentPod: Sendable {
     runtime = startedAs ?? reading.runtime
     if startedAs == nil, !reading.isHollow {
       runtime = RuntimeClass.chosen(by: value) ?? runtime
+      if runtime == .process, reading.runtime == .containers {
+        try RuntimeClass.checkImages(ofHostProcess: value)
+      }
     }
     var reading = reading
     reading.runtime = runtime

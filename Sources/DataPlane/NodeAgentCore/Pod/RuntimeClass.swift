@@ -15,9 +15,25 @@ public enum RuntimeClass: String, Sendable {
     case "process": return .process
     case "":
       let images = CoreV1.Pod(value: pod).spec.containers.map(\.image)
-      return images.contains { $0.isEmpty || $0 == "none" } ? .process : nil
+      return images.contains(where: isHostImage) ? .process : nil
     default: return .containers
     }
+  }
+
+  private static func isHostImage(_ image: String) -> Bool { image.isEmpty || image == "none" }
+
+  /// Throws if the image `none` of one container would make another one, such as an injected
+  /// sidecar, run on the host instead of in its image.
+  static func checkImages(ofHostProcess pod: JSONValue) throws(PodError) {
+    let spec = CoreV1.Pod(value: pod).spec
+    let images = spec.initContainers.map(\.image) + spec.containers.map(\.image)
+    guard handler(of: pod).isEmpty, let image = images.first(where: { !isHostImage($0) }) else {
+      return
+    }
+    throw .invalid(
+      field: "image \(image)",
+      expected: "\"none\", because another container has that image and the pod would run on "
+        + "the host; to ignore all of its images, set runtimeClassName: process")
   }
 
   /// The handler of a pod's RuntimeClass; empty if it has none.
