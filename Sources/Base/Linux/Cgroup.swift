@@ -42,9 +42,8 @@ public struct CgroupHierarchy: Hashable, Sendable {
     public let cause: Errno
   }
 
-  /// Hands v2 controllers down from the mount's root to the groups below `folder`, one level after
-  /// the other: a group has only what its parent's cgroup.subtree_control names (cgroups(7)).
-  /// Answers those that did not get there.
+  /// Enables v2 controllers at each level from the mount's root to `folder`, because a cgroup has
+  /// only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
   public func delegate(_ controllers: [String], below folder: String) -> [Undelegated] {
     guard let root = unifiedMount, folder == root || folder.hasPrefix(bytes: root + "/") else {
       return []
@@ -59,12 +58,34 @@ public struct CgroupHierarchy: Hashable, Sendable {
         do throws(Errno) {
           let enabled = try Files.read(path).text.split(whereSeparator: \.isWhitespace)
           if enabled.contains(Substring(controller)) { continue }
-          try Files.open(path, .write).write(Bytes("+\(controller)"))
+          try enable(controller, in: level)
         } catch {
           return Undelegated(controller: controller, path: path, cause: error)
         }
       }
       return nil
+    }
+  }
+
+  /// A cgroup that has processes cannot enable controllers. The host's root cgroup is exempt, but
+  /// the root of a container's cgroup namespace is not, so its processes move to a child first.
+  private func enable(_ controller: String, in cgroup: String) throws(Errno) {
+    // A process can fork while the others are moved.
+    var attemptsLeft = 8
+    while true {
+      do throws(Errno) {
+        try Files.open(cgroup + "/cgroup.subtree_control", .write).write(Bytes("+\(controller)"))
+        return
+      } catch {
+        guard error == .busy, cgroup == unifiedMount, attemptsLeft > 0 else { throw error }
+      }
+      attemptsLeft -= 1
+      try Files.makeFolders(cgroup + "/init", mode: 0o755)
+      let target = try Files.open(cgroup + "/init/cgroup.procs", .write)
+      for pid in try Files.read(cgroup + "/cgroup.procs").text.split(byte: "\n") {
+        // The process may have exited. If it remains, the next attempt fails.
+        try? target.write(Bytes(String(pid)))
+      }
     }
   }
 
