@@ -30,16 +30,18 @@ struct Row {
   let imports: [String]
   /// Paths within the target's directory that are not compiled.
   let excluded: [String]
+  let plugins: [String]
 
   init(
     _ name: String, _ layer: String, _ kind: Kind, _ imports: [String] = [],
-    excluded: [String] = []
+    excluded: [String] = [], plugins: [String] = []
   ) {
     self.name = name
     self.layer = layer
     self.kind = kind
     self.imports = imports
     self.excluded = excluded
+    self.plugins = plugins
   }
 }
 
@@ -100,7 +102,9 @@ let table = [
       "KeelsonStore", "KeelsonReconcilerCore",
     ]),
 
-  Row("Objects", "Kubernetes", .pure, ["Base", "JSON", "Protobuf"], excluded: ["schema"]),
+  Row(
+    "Objects", "Kubernetes", .pure, ["Base", "JSON", "Protobuf"], excluded: ["schema"],
+    plugins: ["EmbedPlugin"]),
   Row("CEL", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects"]),
   Row("Schemas", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects", "CEL"]),
   Row("NetworkModel", "Kubernetes", .pure, ["Base", "JSON", "Objects"]),
@@ -163,7 +167,7 @@ let table = [
   Row(
     "NodeNetworkCore", "DataPlane", .pure,
     ["Base", "Netlink", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel"],
-    excluded: ["Ingress/Scripts", "Ingress/generate.py"]),
+    excluded: ["Ingress/Scripts"], plugins: ["EmbedPlugin"]),
   Row(
     "NodeNetwork", "DataPlane", .shell,
     [
@@ -248,7 +252,7 @@ let table = [
     [
       "Base", "Linux", "JSON", "HTTP", "Crypto", "EtcdAPI", "StoreClient", "Objects",
       "ReconcilerKit", "Registry", "Reconcilers", "APIServerCore", "APIServer",
-    ], excluded: ["Assets/Web", "Assets/generate.py"]),
+    ], excluded: ["Assets/Web"], plugins: ["EmbedPlugin"]),
   Row(
     "AddOnBundles", "AddOns", .pure,
     [
@@ -297,7 +301,7 @@ let table = [
       "ClusterHistory",
     ]),
 
-  Row("Manual", "Programs", .pure, [], excluded: ["Pages", "generate.py"]),
+  Row("Manual", "Programs", .pure, ["Base"], excluded: ["Pages"], plugins: ["EmbedPlugin"]),
   Row(
     "CLICore", "Programs", .pure,
     [
@@ -314,7 +318,7 @@ let table = [
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
       "KeelsonReconciler", "KVStore", "ControllerRuntime", "ClusterHistory",
-    ]),
+    ], plugins: ["CommitPlugin"]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
 
@@ -376,6 +380,7 @@ let tests: [String: [String]] = [
   "KeelsonReconcilerCoreTests": [],
   "KubeClientCoreTests": [],
   "LinuxTests": [],
+  "ManualTests": [],
   "MesosCoreTests": [],
   "MonitoringCoreTests": [],
   "NetlinkTests": [],
@@ -548,6 +553,7 @@ while let name = pending.popLast() {
 let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   let dependencies = row.imports.map { Target.Dependency.target(name: $0) }
   let path = row.layer == "Bench" ? "Bench/\(row.name)" : "Sources/\(row.layer)/\(row.name)"
+  let plugins = row.plugins.map { Target.PluginUsage.plugin(name: $0) }
   switch row.kind {
   case .systemLibrary:
     return .systemLibrary(name: row.name, path: path, providers: [.apt(["libssl-dev"])])
@@ -557,12 +563,12 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
       swiftSettings: pureSettings + [releaseSetting(of: row)]
-        + (optimizedLayers.contains(row.layer) ? [optimized] : []))
+        + (optimizedLayers.contains(row.layer) ? [optimized] : []), plugins: plugins)
   case .shell:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
       swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row)],
-      plugins: row.name == "CLI" ? ["CommitPlugin"] : [])
+      plugins: plugins)
   case .program:
     return .executableTarget(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
@@ -584,8 +590,9 @@ let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { na
     swiftSettings: common)
 }
 
-let commitPlugin = Target.plugin(
-  name: "CommitPlugin", capability: .buildTool(), path: "Sources/Programs/CommitPlugin")
+let plugins: [Target] = Set(wanted.flatMap { rows[$0]?.plugins ?? [] }).sorted().map {
+  .plugin(name: $0, capability: .buildTool(), path: "Sources/Programs/\($0)")
+}
 
 /// The libraries for other packages. SwiftPM allows `unsafeFlags` in a versioned dependency whose
 /// tools version is 6.2 or later.
@@ -595,4 +602,4 @@ let libraries: [Product] = ["KeelsonStore", "KeelsonReconciler"].filter(wanted.c
 
 let package = Package(
   name: "keelson", products: libraries,
-  targets: targets + testTargets + (wanted.contains("CLI") ? [commitPlugin] : []))
+  targets: targets + testTargets + plugins)

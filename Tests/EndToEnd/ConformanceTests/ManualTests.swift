@@ -25,11 +25,11 @@ extension Conformance {
       for (topic, path) in pages {
         let printed = try await keelson.run(["help", topic])
         #expect(printed.status == 0)
-        // The generator removes links and images.
+        // `keelson help` omits links and images.
         let lines = try Files.read(path).text.split(separator: "\n").filter { !$0.contains("](") }
         #expect(
           Set(printed.output.split(separator: "\n")).isSuperset(of: lines),
-          "run Sources/Programs/Manual/generate.py after you change \(path)")
+          "build Keelson after you change \(path)")
         #expect(list.output.contains("\n  \(topic) "), "\(topic)")
       }
     }

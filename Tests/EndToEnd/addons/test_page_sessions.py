@@ -51,7 +51,7 @@ class Sessions(page_rig.Case):
         self.assertEqual(self.ask("GET", "/page/").body, (WEB / "index.html").read_bytes())
         for path in set(WEB.rglob("*.*")) - set(WEB.rglob("*.d.ts")):
             answer = self.ask("GET", f"/page/{path.relative_to(WEB)}")
-            self.assertTrue(answer.body == path.read_bytes(), f"{path}: run PageFiles/generate.py")
+            self.assertTrue(answer.body == path.read_bytes(), f"{path}: build Keelson again")
             self.assertIn("default-src 'none'", answer.headers["Content-Security-Policy"])
 
     def test_a_link_works_once_among_all_servers(self):

@@ -1,7 +1,7 @@
 public import Base
 public import HTTP
 
-/// One of the page's files. They are written in the folder `Web`, and embedded by `generate.py`.
+/// A file of the dashboard. `EmbedPlugin` embeds the files in the directory `Web`.
 public struct DashboardAsset: Sendable {
   public let contentType: Bytes
   public let content: Bytes
@@ -30,7 +30,8 @@ public struct DashboardAsset: Sendable {
   /// Finds the file of a request's path, such as `/page/main.js`.
   public init?(path: String) {
     let path = path == "/page/" ? "/page/index.html" : path
-    guard let text = embeddedFiles[path], let suffix = path.split(byte: ".").last,
+    guard let text = path.removingPrefix("/page/").flatMap({ embeddedFiles[$0] }),
+      let suffix = path.split(byte: ".").last,
       let type = Self.contentTypes[suffix]
     else { return nil }
     contentType = type

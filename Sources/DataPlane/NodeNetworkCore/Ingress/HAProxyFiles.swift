@@ -36,7 +36,8 @@ public struct HAProxyFiles {
       ("proxies.list", proxies), ("certificates.list", certificates),
       (Self.configurationName, sections.joined(separator: "\n\n") + "\n"),
     ]
-    return ingressScripts + generated
+    let scripts = embeddedFiles.map { (name: $0.key, text: $0.value) }
+    return scripts.sorted { $0.name < $1.name } + generated
   }
 
   /// Returns a configuration that is valid exactly if haproxy can load this certificate.

@@ -1,5 +1,3 @@
-import Base
-
 /// What types and their fields are, a sentence each: for OpenAPI documents and `kubectl explain`.
 public struct Descriptions: Sendable {
   /// By a type's name, or by type, space and field.
@@ -7,13 +5,13 @@ public struct Descriptions: Sendable {
   private let schema: Schema
 
   /// The descriptions of the built-in types, parsed at the first use.
-  public static let kubernetes = Descriptions(kubernetesDescriptionsText, of: .kubernetes)
+  public static let kubernetes = Descriptions(KubernetesText.descriptions, of: .kubernetes)
 
-  /// `schema/descriptions.txt` says what the lines mean; generate.py has checked them.
-  init(_ text: StaticString, of schema: Schema) {
+  /// `schema/descriptions.txt` describes the format.
+  init(_ text: ArraySlice<UInt8>, of schema: Schema) {
     var sentences: [String: String] = [:]
     var owner = ""
-    for line in Bytes(text).array.split(separator: UInt8(ascii: "\n")) {
+    for line in SchemaReader.lines(text) {
       let isField = line.first == UInt8(ascii: " ")
       let words = line.split(separator: UInt8(ascii: " "), maxSplits: 1)
       let name = String(decoding: words[0], as: UTF8.self)

@@ -1,28 +1,29 @@
 import Base
 import JSON
 
-/// The two parts of the generated text.
+/// The files of the directory `schema`, which `EmbedPlugin` embeds. They are parsed at run time,
+/// because the same tables would take minutes to compile as expressions.
 enum KubernetesText {
-  static let resources = parts.resources
-  static let types = parts.types
+  static var resources: ArraySlice<UInt8> { file("resources.txt") }
+  static var types: ArraySlice<UInt8> { file("types.txt") }
+  static var descriptions: ArraySlice<UInt8> { file("descriptions.txt") }
 
-  private static let parts = split()
-
-  private static func split() -> (resources: ArraySlice<UInt8>, types: ArraySlice<UInt8>) {
-    let text = Bytes(kubernetesSchemaText).array
-    let newline = UInt8(ascii: "\n")
-    var offset = 0
-    while !(text[offset] == newline && text[offset + 1] == newline) { offset += 1 }
-    return (text[..<offset], text[(offset + 2)...])
+  private static func file(_ name: String) -> ArraySlice<UInt8> {
+    Array(embeddedFiles[name, default: ""].utf8)[...]
   }
 }
 
-/// Reads the project's own schema text, which `schema/generate.py` checked: what does not fit is a
-/// programmer error. `schema/types.txt` says what the lines mean.
+/// A parser for the embedded schema, whose format `schema/types.txt` describes. Invalid text is a
+/// programmer error.
 enum SchemaReader {
-  /// The words of each line; a line that goes on with the one above begins with an empty word.
+  /// The lines that are neither empty nor comments.
+  static func lines(_ text: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+    text.split(separator: UInt8(ascii: "\n")).filter { $0.first != UInt8(ascii: "#") }
+  }
+
+  /// The words of each line. The first word of an indented line is empty.
   static func words(_ text: ArraySlice<UInt8>) -> some Sequence<[ArraySlice<UInt8>]> {
-    text.split(separator: UInt8(ascii: "\n")).lazy.map {
+    lines(text).lazy.map {
       $0.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
     }
   }
