@@ -199,7 +199,7 @@ class Runtimes(lab.Case):
                        "--dir", folder, "--members", "1", "--nodes", "0").stdout
         lab.run(lab.KEELSON, "down", "--purge", "--dir", folder)
         self.assertEqual((os.path.ismount(folder), os.listdir(folder)), (True, []))
-        self.assertRegex(said, "process: pods run directly on the host because containers cannot start: .*apt-get install .*runc")
+        self.assertRegex(said, "containers cannot start: .*apt-get install .*runc")
 
     def test_crun_replaces_runc_only_on_cgroups_that_it_supports(self):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)

@@ -35,6 +35,20 @@ class HostProcesses(lab.Case):
         self.assertIn("host process", edit.stderr)
 
 
+class MixedImages(lab.Case):
+    def test_the_image_none_does_not_move_another_container_to_the_host(self):
+        marker = f"{lab.SCRATCH}/mixed-images"
+        host, other = lab.container("main", "true", image="none"), lab.container("other", f"touch {marker}")
+        for name, spec in {"sidecar": {"containers": [host, other]},
+                           "init": {"containers": [host], "initContainers": [other]}}.items():
+            self.create(lab.pod(name, restartPolicy="Never", **spec))
+            self.wait(name, lambda pod: "runtimeClassName: process" in json.dumps(pod["status"]))
+        self.assertFalse(os.path.exists(marker))
+        self.create(lab.pod("chosen", restartPolicy="Never", containers=[host, other], runtimeClassName="process"))
+        self.wait("chosen", lab.phase("Succeeded"))
+        self.assertTrue(os.path.exists(marker))
+
+
 class ProcessNode(lab.Case):
     flags = ("--nodes", "1", "--runtime", "process")
 

@@ -13,10 +13,12 @@ extension NodeAgent {
     do throws(Errno) {
       var isolation = try isolation()
       var facts = try HostFacts.read(folder: configuration.folder)
-      switch supplier.runtime() {
-      case .failure(let lack): isolation.containersLack = lack.message
-      case .success(let runtime):
+      do throws(HostFailure) {
+        let runtime = try supplier.runtime().get()
+        if cni == nil { _ = try NFTable.program() }
         if configuration.runtime == .containers { facts.runtimeVersion = runtime.version }
+      } catch {
+        isolation.containersLack = error.message
       }
       if configuration.runtime == .containers {
         facts.hugePages = HugePagePools.counts(try CgroupHome.discover().hierarchy)

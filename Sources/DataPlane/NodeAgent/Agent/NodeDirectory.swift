@@ -70,10 +70,6 @@ public struct NodeDirectory: Sendable {
 
   /// Returns the reason why containers cannot run from this directory, or nil if they can.
   public func obstacleToContainers() -> HostFailure? {
-    guard !path.contains(byte: ",") else {
-      return HostFailure(
-        "runc does not support paths that contain a comma: use a directory other than \(path)")
-    }
     do throws(HostFailure) {
       _ = try (OCIRuntime.find(nodeFolder: path).get(), NFTable.program())
       return nil

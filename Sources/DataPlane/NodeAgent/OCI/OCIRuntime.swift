@@ -45,6 +45,11 @@ public struct OCIRuntime: Sendable {
 
   private static func checkHost(nodeFolder: String) throws(HostFailure) {
     guard Machine.userID == 0 else { throw HostFailure("only root can run containers") }
+    guard !nodeFolder.contains(byte: ",") else {
+      throw HostFailure(
+        "runc does not support paths that contain a comma: "
+          + "use a directory other than \(nodeFolder)")
+    }
     for name in ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"] where !ContainerHost.ownCapabilities.holds(name)
     {
       throw HostFailure(

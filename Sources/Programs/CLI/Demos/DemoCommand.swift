@@ -70,9 +70,9 @@ private struct DemoRun: Sendable {
       try buildImage(in: folder)
     } else if demonstration.needsContainers {
       throw CommandError(
-        "demo \(demonstration.name) requires containers, but this cluster runs pods as "
-          + "host processes (--runtime process)",
-        advice: "run as root: apt-get install runc nftables && keelson up --runtime containers")
+        "demo \(demonstration.name) requires containers, but this cluster does not run any",
+        advice: "run 'keelson up --runtime containers' as root, and fix the problems that it prints"
+      )
     }
     return Stage(for: demonstration, on: nodes, client: client) { line in
       // If the reader has exited, as with `| head`, the demo continues so that it cleans up.
