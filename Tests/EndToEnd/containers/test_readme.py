@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -15,7 +16,8 @@ ROOT = Path(__file__).resolve().parents[3]
 CHAPTER = ROOT / "Sources/Programs/Manual/Pages/getting-started"
 # A private /var/lib lets the commands use the default cluster directory.
 PROLOGUE = """
-mount --bind "$HOME/var-lib" /var/lib
+for name in apt dpkg; do mount --mkdir --bind /var/lib/$name "$HOME/var-lib/$name"; done
+mount --rbind "$HOME/var-lib" /var/lib
 exec 2>&1
 trap 'set +ev; kill $(jobs -p); keelson down --purge; unset KEELSON_DIR; keelson down --purge' EXIT
 prints() {
@@ -46,6 +48,8 @@ class Pages(unittest.TestCase):
         (home / ".build").mkdir()
         (home / ".build/release").symlink_to(Path(lab.KEELSON).parent)
         (home / "Fixtures").symlink_to(ROOT / "Fixtures")
+        (home / "Sources").mkdir()
+        shutil.copy(ROOT / "Sources/run", home / "Sources")
         script = re.sub(r"^(.*?) +# prints: (.*)$", lambda line: "prints " + shlex.join(line.groups()),
                         "".join(blocks), flags=re.MULTILINE)
         done = subprocess.run(
@@ -58,11 +62,9 @@ class Pages(unittest.TestCase):
 
     def test_the_readme(self):
         first, tests, *others = blocks(ROOT / "README.md")
-        # The caller of this test has installed the packages, built Keelson and started Tests/run.
-        packages = " ".join(["libssl-dev", *(ROOT / "Fixtures/package/depends").read_text().split()])
-        setup, _, demo = first.partition(" && swift run -c release ")
-        self.assertEqual((setup, tests), (f"apt-get update && apt-get install -y {packages}", "Tests/run\n"))
-        output = self.run_commands([demo, *others])
+        self.assertEqual((first, tests), ("Sources/run\n", "Tests/run\n"))
+        # The caller of this test has built Keelson, so the script gets a swift that does nothing.
+        output = self.run_commands(["swift() { :; }; export -f swift\n", first, *others])
         self.assertRegex(output, r"runtime +containers\n")
         self.assertIn("Timings:", output)
         self.assertRegex(output, r"https://\S+/page/")
