@@ -474,14 +474,14 @@ let pureSettings =
 let optimizedLayers = ["Base", "Protocols", "Store"]
 let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 
-// Optimization is five sixths of a target's compile time, so a release spends it only where users
+// Optimization is three quarters of a target's compile time, so a release spends it only where users
 // gain from it. These targets parse flags, print, and wait for other processes:
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
   "DeliveryCore", "Delivery", "MesosCore", "Mesos", "StoreCommands", "Manual", "CLICore", "CLI",
   "ControllerRuntimeCore", "ControllerRuntime", "ACMECore", "ACME",
 ]
-// These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
+// These spend their time in lower targets or in the kernel. Less inlining compiles a tenth faster:
 let optimizedForSize = [
   "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
   "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator", "ImageStoreCore",
@@ -504,11 +504,20 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
 // The exceptions loop over every sample of a query, field of an object or Service of a cluster:
 let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeNetworkCore"]
 
+/// The targets that tests import with `@testable`. The release build exports their internal
+/// symbols, so that the tests link the same object files as the product.
+let testable = [
+  "APIServerCore", "AddOnBundles", "CLICore", "ClusterHistory", "Deflate", "DeliveryCore",
+  "DockerCore", "EventLoop", "ImageStoreCore", "Manual", "MesosCore", "MonitoringCore", "NodeAgent",
+  "NodeAgentCore", "NodeNetworkCore", "ObjectRules", "Objects", "PodHistory", "ReconcilerKit",
+  "ReconcilerRuntimeCore", "Reconcilers", "Schemas", "Simulator", "StoreClient", "StoreClientCore",
+  "StoreCommands", "StoreServer", "StoreServerCore", "Transport",
+]
+
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {
-  // Line tables are enough for backtraces and profiles.
+  // Line tables are enough for backtraces and profiles, and make the binary much smaller.
   var flags = ["-Xfrontend", "-gline-tables-only"]
-  // Like Clang, skip LLVM's check of its own input. The generated code is the same.
-  flags += ["-Xfrontend", "-disable-llvm-verify"]
+  if testable.contains(row.name) { flags.append("-enable-testing") }
   if unoptimized.contains(row.name) {
     flags.append("-Onone")
   } else {
@@ -587,7 +596,10 @@ let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { na
   .testTarget(
     name: name, dependencies: imports(of: name).map { .target(name: $0) },
     path: name == "ConformanceTests" ? "Tests/EndToEnd/\(name)" : "Tests/\(name)",
-    swiftSettings: common)
+    // Optimizing the tests themselves would take longer than running them.
+    swiftSettings: common + [
+      .unsafeFlags(["-Onone"], .when(configuration: .release))
+    ])
 }
 
 let plugins: [Target] = Set(wanted.flatMap { rows[$0]?.plugins ?? [] }).sorted().map {
