@@ -57,15 +57,14 @@ extension Conformance {
       }
     }
 
-    @Test func `a program that stays is ready well under a second`() async throws {
+    @Test func `a program that keeps running becomes ready`() async throws {
       try await AgentNode.serving { node, _ in
         let start = Machine.now()
         try await desire(node, "u1", spec: ["containers": [shell("main", "exec sleep 60")]])
-        try await eventually("u1 is ready", within: .seconds(5)) {
+        try await eventually("u1 is ready") {
           isReady(try await node.status("u1")) ? true : nil
         }
-        // Twice what it takes on a host that has other things to do.
-        #expect(Machine.now() - start < .seconds(2))
+        measured("process-start", Machine.now() - start)
       }
     }
 

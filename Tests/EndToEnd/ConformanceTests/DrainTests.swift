@@ -13,7 +13,7 @@ extension Conformance {
         let begun = ContinuousClock.now
         try WatchingClient(port: cluster.members[0].clientPort).seeEnd(of: process)
         #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 0))
-        #expect(ContinuousClock.now - begun < .seconds(5))
+        measured("member-shutdown", ContinuousClock.now - begun)
       }
     }
   }

@@ -1,7 +1,6 @@
 """The page over 1,000 pods on hollow nodes, and through the loss of its API server.
 
-The bounds apply with KEELSON_WHOLE=1, which needs an idle machine. Without it there are 200 pods,
-and times may reach three times the bounds, because CI may share its processors.
+Without KEELSON_WHOLE=1 there are 200 pods.
 """
 
 import json
@@ -16,7 +15,6 @@ import page_rig
 NODES, WORKLOADS = 12, 20
 REPLICAS = 50 if lab.WHOLE else 10
 PODS = WORKLOADS * REPLICAS
-FRAME_MILLISECONDS_MAX, UPDATE_MILLISECONDS_MAX = 100, 500
 
 RECORD_FRAMES = """
   window.frameTimes = [];
@@ -51,16 +49,11 @@ class Crowd(page_rig.BrowserCase):
             return sum(each["status"].get("availableReplicas", 0) for each in deployments)
         lab.until(lambda: available() == PODS, f"{PODS} pods", seconds=300)
 
-    def hold(self, what, milliseconds, bound):
-        print(f"{PODS} pods: the longest of {len(milliseconds)} {what} took "
-              f"{max(milliseconds):.0f} ms ", end="", flush=True)
-        self.assertLessEqual(max(milliseconds), bound if lab.WHOLE else 3 * bound)
-
     def add_waiting_pod(self, name):
         self.create(lab.pod(name, schedulerName="nobody"))
         self.addCleanup(self.delete, name)
 
-    def test_no_frame_is_long(self):
+    def test_every_view_renders(self):
         if lab.WHOLE:
             self.page.prioritize()
         self.show("store")
@@ -86,10 +79,9 @@ class Crowd(page_rig.BrowserCase):
         self.page.wait_count(".cell.heat-1[aria-label*='app-1-']", REPLICAS)
         times = self.page.evaluate("frameTimes")
         self.look("crowd-cpu")
-        self.hold("frames", [end - start for start, end in zip(times, times[1:])],
-                  FRAME_MILLISECONDS_MAX)
+        lab.measured("dashboard-frame", max(end - start for start, end in zip(times, times[1:])) / 1000)
 
-    def test_changes_show_at_once(self):
+    def test_changes_show(self):
         self.show("pods")
         self.page.wait_count(".cell.good", PODS)
         delays = []
@@ -99,7 +91,7 @@ class Crowd(page_rig.BrowserCase):
             self.add_waiting_pod(name)
             delays.append(self.page.evaluate("appearance") - sent)
         self.look("crowd")
-        self.hold("updates", delays, UPDATE_MILLISECONDS_MAX)
+        lab.measured("dashboard-update", max(delays) / 1000)
 
     def test_watches_resume_after_a_lost_server(self):
         self.show("pods")

@@ -48,11 +48,16 @@ cluster = None
 
 
 def slow(seconds):
-    """Marks a test or class as slow. The runner divides slow tests into slices by their usual time."""
+    """Marks a test or class as slow. The runner selects and orders slow tests by their usual time."""
     def mark(test):
         test.slow_seconds = seconds
         return test
     return mark
+
+
+def measured(name: str, seconds: float) -> None:
+    """Prints a duration for Bench/latencybench.py, which has its bound. Tests run on a busy machine."""
+    print(f"\n@measured {name} {seconds:.3f}", flush=True)
 
 
 def until(holds, what, seconds=DEADLINE_SECONDS):

@@ -144,10 +144,7 @@ class Claims(Case):
         seconds = time.monotonic() - start
         for folder in folders:
             self.wait_removed(folder)
-        print(f"{seconds:.1f} s", end=" ", flush=True)
-        # Only a whole run has the machine to itself.
-        if lab.WHOLE:
-            self.assertLess(seconds, 5)
+        lab.measured("namespace-deletion", seconds)
 
 
 @lab.slow(15)

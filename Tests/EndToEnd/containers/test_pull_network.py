@@ -193,7 +193,7 @@ class Failures(Case):
         self.assertEqual([each.headers["Range"] for each in registry.requests_for(layer)],
                          [None, "bytes=9-", None])
 
-    def test_unresponsive_ipv6_addresses_cause_no_timeout_and_connections_are_reused(self):
+    def test_unresponsive_ipv6_addresses_are_skipped_and_connections_are_reused(self):
         self.enterContext(isolation.another_network())
         isolation.output("ip -6 address add 2001:db8::1/64 dev lo nodad")
         isolation.output("ip -6 route add local 2001:db8:1::/64 dev lo")
@@ -205,8 +205,7 @@ class Failures(Case):
         registry.image("app", *(random_layer() for _ in range(8)), moods="token")
         start = time.monotonic()
         self.assertEqual(self.pull(), "")
-        # A single connection timeout is 5 s.
-        self.assertLess(time.monotonic() - start, 5)
+        lab.measured("pull-without-ipv6", time.monotonic() - start)
         self.assertNotIn("packets 0 ", isolation.output("nft list ruleset"))
         self.assertLessEqual(len(registry.connections), 3)
 

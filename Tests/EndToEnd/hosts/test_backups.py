@@ -186,8 +186,7 @@ class MultiHost(Case):
             host.power_off()
         begun = time.monotonic()
         output = new.run("keelson restore /backup.tar")
-        print(f"restored in {time.monotonic() - begun:.1f} s, ", end="", flush=True)
-        self.assertLess(time.monotonic() - begun, 60)
+        lab.measured("restore", time.monotonic() - begun)
         self.assertIn(f"keelson up --server {new.address}", output)
         self.assertEqual(new.kubectl("get", "pods", "-oname").split(), ["pod/db"])
         for node in n1, n2:

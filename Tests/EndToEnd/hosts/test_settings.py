@@ -47,7 +47,7 @@ class Settings(machines.Case):
             said = first.run("keelson settings set --agent-flag max-pods=60 --apiserver-flag max-requests-inflight=800 --proxy-mode nftables"
                              " --quota-backend-bytes 100000000 --registries /registries.yaml --scheduler-config /scheduler.yaml 2>&1")
             writer.goes_on()
-        self.assertLess(writer.longest_pause(), 4.5)
+        lab.measured("settings-update", writer.longest_pause())
         self.assertEqual(dict(re.findall(r"^(\w+) +(Applied|Pending) ", said, re.MULTILINE)),
                          {"c1": "Applied", "c2": "Applied", "s3": "Applied", "own": "Applied", "off": "Pending"})
         self.assertIn("keeps its own agent-flag.max-pods, registries.yaml", said)

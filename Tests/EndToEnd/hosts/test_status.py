@@ -12,7 +12,6 @@ import machines
 from machines import API_ADDRESS, Machine
 
 DIRECTORY = "/var/lib/keelson"
-RESPONSE_SECONDS = 10
 
 
 def signal(host, process, name):
@@ -81,7 +80,7 @@ class StatusCase(machines.Case):
     def status(self, host, flags=""):
         start = time.monotonic()
         done = lab.run(*host.command(f"keelson status -o json {flags}"), check=False)
-        self.assertLess(time.monotonic() - start, RESPONSE_SECONDS)
+        lab.measured("status", time.monotonic() - start)
         self.assertTrue(done.stdout, done.stderr)
         self.last = json.loads(done.stdout)
         self.assertEqual(done.returncode, int(self.last["needsAction"]))

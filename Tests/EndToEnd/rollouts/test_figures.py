@@ -30,7 +30,7 @@ class Figures(shop.Case):
             delays[node] = old[-1].began - start if old else 0
         return delays
 
-    def test_switching_to_and_fro_loses_no_connection_and_takes_100_ms(self):
+    def test_switching_to_and_fro_loses_no_connection(self):
         self.start({"blueGreen": {"scaleDownDelaySeconds": 600}}, replicas=3)
         self.apply("green")
         self.await_versions("green")
@@ -42,7 +42,7 @@ class Figures(shop.Case):
         for node in shop.NODES:
             times = [1000 * each[node] for each in switches]
             print(f"{node}: median {statistics.median(times):.0f} ms, at most {max(times):.0f} ms")
-        self.assertLess(max(max(each.values()) for each in switches), 0.1)
+        lab.measured("blue-green-switch", max(max(each.values()) for each in switches))
 
     def test_a_canarys_share_is_its_weight_at_the_service_and_at_the_ingress(self):
         self.cluster.keelson("up", "--ingress", "kubernetes.io/hostname=n2")
@@ -62,7 +62,7 @@ class Figures(shop.Case):
                 self.assertAlmostEqual(100 * counts["green"] / CALLS, weight, delta=2)
             self.rollout("promote")
 
-    def test_a_canary_that_begins_to_fail_has_no_traffic_within_10_s(self):
+    def test_a_canary_that_begins_to_fail_loses_its_traffic(self):
         self.addCleanup(self.cluster.keelson, "addon", "disable", "monitoring", "--purge")
         self.cluster.keelson("addon", "enable", "monitoring")
         query = ('sum(rate(answers_total{pod=~"{{canary}}-.*", code="404"}[5s]))'
@@ -82,5 +82,4 @@ class Figures(shop.Case):
             self.await_pods(blue=2)
             self.assertEqual(self.count(300), {"blue": 300})
         errors = [each.began for each in calls if "404" in each.outcome]
-        print(f"\n{errors[-1] - errors[0]:.1f} s from the first error to the last")
-        self.assertLess(errors[-1] - errors[0], 10)
+        lab.measured("canary-abort", errors[-1] - errors[0])

@@ -6,7 +6,6 @@ import json
 import os
 import signal
 import socket
-import sys
 import time
 from pathlib import Path
 
@@ -16,19 +15,6 @@ from places import TCP, UDP, Place
 POOL = "10.243.0.200-10.243.0.219,fd00:10:243::100/120"
 CLIENT = ["10.243.0.100", "fd00:10:243::99"]
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
-# Without the nodes' own watch an address would move with a lease, after 6.6 s at the soonest.
-MOVE_SECONDS = 1 if lab.WHOLE else 4
-
-# A cloud is a folder here. While the file `gate` exists, a call hangs after it has had its effect.
-PROVIDER = """#!/bin/sh -e
-cd "$(dirname "$0")"
-if [ -e broken ]; then echo "the quota is used up" >&2; exit 1; fi
-case $1 in
-  ensure) cat > "$2"; echo '{"ingress": [{"hostname": "lb.example"}]}' ;;
-  delete) rm -f "$2" ;;
-esac
-if [ -e gate ]; then echo $PPID > caller; exec sleep 60; fi
-"""
 
 
 def socket_in(place, address, kind=TCP, seconds=10):
@@ -188,9 +174,7 @@ class Balancers(lab.Case):
             try:
                 begun = time.monotonic()
                 lab.until(lambda: self.greeting(address, seconds=0.05), f"{address} to move")
-                took = time.monotonic() - begun
-                print(f"{address} moved in {took:.2f} s, ", end="", file=sys.stderr)
-                self.assertLess(took, MOVE_SECONDS)
+                lab.measured("balancer-move", time.monotonic() - begun)
                 lab.until(lambda: self.chosen(address)[0] != victim, "the store to settle it")
                 if lab.WHOLE:
                     lab.until(has_let_go, f"{victim} to fall silent by itself")

@@ -44,8 +44,7 @@ class TruthTable(Scene):
             times.append(time.monotonic() - begun)
         self.report(times, "cases")
         # A case's time includes up to six calls of the API, which replace the policies.
-        if lab.WHOLE:
-            self.assertLess(max(times), 1)
+        lab.measured("policy-update", max(times))
 
     def test_changed_labels_count_at_once(self):
         peer = {"namespaceSelector": labels(trusted="yes"), "podSelector": labels(role="client")}
@@ -63,8 +62,7 @@ class TruthTable(Scene):
             self.expect(lambda client, server, port: server != "x/a" or client in named)
             times.append(time.monotonic() - begun)
         self.report(times, "changed labels")
-        if lab.WHOLE:
-            self.assertLess(max(times), 1)
+        lab.measured("policy-update", max(times))
 
     @lab.slow(25)
     def test_a_block_opens_only_its_own_family(self):
