@@ -2,13 +2,14 @@
 
 logs=$(mktemp -d -t keelson-steps-XXXXXX)
 times=()
-declare -A failed_logs=() idle_pids=()
+declare -A failed_logs=() background_pids=()
 
-stop_idle() {
+stop_background() {
   local pid
-  for pid in "${idle_pids[@]}"; do kill -- "-$pid" 2> /dev/null; done
+  for pid in "${background_pids[@]}"; do kill -- "-$pid" 2> /dev/null; done
 }
-trap stop_idle EXIT
+trap stop_background EXIT
+trap 'exit 130' INT
 
 # record NAME START STATUS LOG
 record() {
@@ -21,33 +22,30 @@ record() {
 step() {
   local start=$SECONDS log=$logs/step-${#times[@]}
   printf '\n== %s (%s s)\n' "$*" "$start"
-  "$@" 2>&1 | tee "$log"
+  "$@" 2>&1 | tee --ignore-interrupts "$log"
   record "$*" "$start" "${PIPESTATUS[0]}" "$log"
 }
 
-# start_idle NAME COMMAND... starts a command that gets only unused CPU time. A kernel with
-# autogroups shares time among sessions first, so the session's priority is lowered too.
-start_idle() {
-  setsid chrt --idle 0 bash -c \
-    'if [ -w /proc/self/autogroup ]; then echo 19 > /proc/self/autogroup; fi; exec "$@"' "$@" \
-    > "$logs/$1" 2>&1 &
-  idle_pids[$1]=$!
-  echo "$1 runs in the background and writes to $logs/$1"
+# start_background NAME COMMAND...
+start_background() {
+  setsid "${@:2}" > "$logs/$1" 2>&1 < /dev/null &
+  background_pids[$1]=$!
+  echo "Started in the background: $logs/$1"
 }
 
-# await_idle NAME
-await_idle() {
+# await_background NAME
+await_background() {
   local start=$SECONDS status=0
   printf '\n== wait for %s (%s s)\n' "$1" "$start"
-  wait "${idle_pids[$1]}" || status=$?
-  unset "idle_pids[$1]"
+  wait "${background_pids[$1]}" || status=$?
+  unset "background_pids[$1]"
   tail -n 60 "$logs/$1"
   record "wait for $1" "$start" "$status" "$logs/$1"
 }
 
-install_kubernetes() {
-  [ -x .build/kubernetes/bin/kube-apiserver ] ||
-    micromamba create -y -p "$PWD/.build/kubernetes" -c conda-forge kubernetes-server=1.34 etcd
+fail() {
+  echo "error: $1" >&2
+  exit 1
 }
 
 # Exits after a summary of under 100 lines, because a CI service may show only the end of a log.

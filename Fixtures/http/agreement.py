@@ -1,42 +1,17 @@
 #!/usr/bin/env python3
 """The foreign side of HTTPTests: PyPI's `h2` and `hpack` against Keelson's HTTP/2.
 
-Usage: agreement.py VENV encode|decode|client|server SEED
+Usage: agreement.py PACKAGES encode|decode|client|server SEED
 
 `encode` prints header blocks of one encoder beside their fields, `decode` reads blocks from stdin
 and prints their fields, `client` and `server` speak HTTP/2 over stdin and stdout and exit with 1
-where the other side breaks what was agreed. VENV is created when it is missing (python3-venv).
+where the other side breaks what was agreed. PACKAGES is the directory of the two libraries.
 """
 
-import fcntl
 import os
 import random
 import selectors
-import subprocess
 import sys
-
-PACKAGES = ["h2==4.4.1", "hpack==4.2.0"]
-
-
-def enter(venv):
-    """Goes on inside the virtual environment that has the foreign libraries."""
-    if os.path.abspath(sys.prefix) == venv:
-        return
-    python = os.path.join(venv, "bin", "python")
-    os.makedirs(os.path.dirname(venv), exist_ok=True)
-    with open(venv + ".lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.exists(os.path.join(venv, "complete")):
-            make = [sys.executable, "-m", "venv", "--clear", venv]
-            install = [python, "-m", "pip", "install", "--quiet", *PACKAGES]
-            for command in (make, install):
-                if subprocess.run(command, stdout=sys.stderr).returncode != 0:
-                    sys.exit(
-                        "cannot get h2 and hpack; run: apt-get install python3-venv && "
-                        + " && ".join(" ".join(each) for each in (make, install))
-                    )
-            open(os.path.join(venv, "complete"), "w").close()
-    os.execv(python, [python, *sys.argv])
 
 
 def text(rng, length):
@@ -268,7 +243,9 @@ def server(seed):
 
 
 if __name__ == "__main__":
-    enter(os.path.abspath(sys.argv[1]))
+    if not os.path.isdir(sys.argv[1]):
+        sys.exit("the PyPI packages h2 and hpack are missing: run `Tests/run download`")
+    sys.path.insert(0, sys.argv[1])
     seed = int(sys.argv[3])
     match sys.argv[2]:
         case "encode":

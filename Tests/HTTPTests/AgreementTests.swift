@@ -18,7 +18,7 @@ struct ForeignPeer {
     process.executableURL = Foundation.URL(filePath: "/usr/bin/env")
     process.arguments = [
       "python3", root.appending(path: "Fixtures/http/agreement.py").path,
-      root.appending(path: ".build/http-venv").path, mode, String(seed),
+      root.appending(path: ".build/http-peers").path, mode, String(seed),
     ]
     process.standardInput = input
     process.standardOutput = output

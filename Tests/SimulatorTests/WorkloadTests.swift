@@ -3,7 +3,7 @@ import Testing
 
 @testable import Simulator
 
-/// CI runs many seeds of every story, and seeks the planted mistakes, in an optimized build.
+/// `.ci/whole` runs many more seeds, and searches for the planted bugs.
 @Suite struct `A controller's story` {
   private struct IdleStory: Story {
     let reconcilers: [any Reconciler] = []

@@ -136,3 +136,18 @@ def cgroups(uids):
 
 def output(command):
     return subprocess.run(command.split(), check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def report_cpu_time(init: int) -> None:
+    """Prints the CPU time of the other processes in the PID namespace of `init`, for the runner. The
+    kernel adds it to no parent when it kills a namespace."""
+    ticks = 0
+    for path in Path(f"/proc/{init}/root/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if path.name != "1":
+                ticks += sum(map(int, (path / "stat").read_bytes().rpartition(b")")[2].split()[11:15]))
+    os.write(1, f"\n@killed-cpu {ticks / os.sysconf('SC_CLK_TCK')}\n".encode())
+
+
+if __name__ == "__main__":
+    sys.exit(run(lambda: subprocess.call(sys.argv[1:])))

@@ -6,7 +6,8 @@ import sys
 
 import supplies
 
-INSTALL = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
+# Compiling every module would take most of the time, and tests import few of them.
+INSTALL = ["install", "--quiet", "--disable-pip-version-check", "--no-compile"]
 
 
 def digest(arguments: tuple[str, ...]) -> str:
@@ -16,9 +17,8 @@ def digest(arguments: tuple[str, ...]) -> str:
 def python(*requirements: str) -> str:
     """Returns the interpreter of a virtual environment that has these packages."""
     def fill(target: str) -> None:
-        subprocess.run([sys.executable, "-m", "venv", target], check=True)
-        if requirements:
-            subprocess.run([f"{target}/bin/python3", *INSTALL, *requirements], check=True)
+        subprocess.run([sys.executable, "-m", "venv", "--without-pip", target], check=True)
+        subprocess.run([*supplies.pip(), f"--python={target}/bin/python3", *INSTALL, *requirements], check=True)
 
     return supplies.cached(f"venv-{digest(requirements)}", fill) + "/bin/python3"
 
@@ -26,4 +26,30 @@ def python(*requirements: str) -> str:
 def directory(*arguments: str) -> str:
     """Returns a directory for sys.path, filled by `pip install` with these arguments."""
     return supplies.cached(f"packages-{digest(arguments)}", lambda target: subprocess.run(
-        [python(), *INSTALL, "--target", target, *arguments], check=True))
+        [*supplies.pip(), *INSTALL, "--target", target, *arguments], check=True))
+
+
+def imported_by_tests() -> str:
+    return directory("aiosmtpd==1.4.6", "cryptography==46.0.3", "grpcio==1.86.1", "marathon==0.13.0", "mesoshttp==0.4.2",
+                     "protobuf==7.37.1", "PyJWT==2.10.1", "PyYAML==6.0.2")
+
+
+def kubernetes_clients() -> str:
+    return python("kubernetes==37.0.2", "kubernetes-asyncio==37.3.0", "lightkube==1.0.1", "pykube-ng==23.6.0",
+                  "kr8s==0.20.15", "google-auth==2.63.7")
+
+
+def older_kubernetes_clients() -> dict[str, str]:
+    return {version: directory("--no-deps", f"kubernetes=={version}") for version in ("24.2.0", "31.0.0", "34.1.0")}
+
+
+def dask_operator() -> str:
+    return python("dask-kubernetes==2026.3.0", "kopf==1.45.2", "kr8s==0.20.15")
+
+
+def openstack_clients() -> str:
+    return directory("etcd3gw==2.8.0", "tooz==9.2.0")
+
+
+def patroni() -> str:
+    return python("patroni[etcd3]==4.1.6", "psycopg2-binary==2.9.13")

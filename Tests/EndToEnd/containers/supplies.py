@@ -23,11 +23,38 @@ KUBECTL_WHEELS = {
 }
 
 
+# These are unpacked, because installing them would enable services or replace Debian's busybox.
+PROGRAM_PACKAGES = ("busybox-static", "docker-registry", "etcd-server", "haproxy", "ipvsadm", "prometheus")
+PROGRAMS = os.path.realpath(f"{BUILD}/lab/bin")
+if PROGRAMS not in os.get_exec_path():
+    os.environ["PATH"] = ":".join([PROGRAMS, *os.get_exec_path()])
+
+
 def need(program, package):
     """Returns the program's path, or fails with the Debian package that has it."""
     path = shutil.which(program)
-    assert path, f"{program} is missing: apt-get install -y {package}"
+    assert path, f"{program} is missing (Debian package {package}): run `Tests/run download`"
     return path
+
+
+def unpacked(*packages: str) -> str:
+    """Returns a directory with the files of Debian packages, without installing them or their services."""
+    def unpack(directory: str) -> None:
+        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", *packages],
+                       cwd=directory, check=True)
+        for package in glob.glob(f"{directory}/*.deb"):
+            subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
+            os.unlink(package)
+
+    return cached("+".join(packages), unpack)
+
+
+def programs() -> None:
+    """Puts the programs of PROGRAM_PACKAGES in the directory PROGRAMS."""
+    os.makedirs(PROGRAMS, exist_ok=True)
+    for path in glob.glob(f"{unpacked(*PROGRAM_PACKAGES)}/**/*bin/*", recursive=True):
+        if not os.path.lexists(target := f"{PROGRAMS}/{os.path.basename(path)}"):
+            os.link(path, target)
 
 
 def images():
@@ -39,57 +66,25 @@ def images():
 
 
 def containerd() -> str:
-    """Returns the directory of containerd and ctr. Installing the package would start a service."""
-    def unpack(directory: str) -> None:
-        subprocess.run(["apt-get", "download", "-qq", "containerd"], cwd=directory, check=True)
-        subprocess.run(["dpkg-deb", "--extract", *glob.glob(f"{directory}/*.deb"), directory], check=True)
-
-    return cached("containerd", unpack) + "/usr/bin"
+    """Returns the directory of containerd and ctr."""
+    return unpacked("containerd") + "/usr/bin"
 
 
 def rsyslog():
-    """Returns a directory with Debian's rsyslog. Installing the package would start a service."""
-    def unpack(directory):
-        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "rsyslog",
-                        "libestr0", "libfastjson4"], cwd=directory, check=True)
-        for package in glob.glob(f"{directory}/*.deb"):
-            subprocess.run(["dpkg", "-x", package, directory], check=True)
-
-    return cached("rsyslog", unpack)
+    return unpacked("rsyslog", "libestr0", "libfastjson4")
 
 
 def bird():
-    """Returns the directory of Debian's bird and birdc. Installing the package would start a service."""
-    def unpack(directory):
-        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "bird2"],
-                       cwd=directory, check=True)
-        subprocess.run(["dpkg", "-x", *glob.glob(f"{directory}/*.deb"), directory], check=True)
-
-    return cached("bird", unpack) + "/usr/sbin"
+    """Returns the directory of bird and birdc."""
+    return unpacked("bird2") + "/usr/sbin"
 
 
 def postgresql() -> str:
-    """Returns a directory with Debian's PostgreSQL. Installing the packages would start a server."""
-    def unpack(directory: str) -> None:
-        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "postgresql-15",
-                        "postgresql-client-15"], cwd=directory, check=True)
-        for package in glob.glob(f"{directory}/*.deb"):
-            subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
-            os.unlink(package)
-
-    return cached("postgresql-15", unpack)
+    return unpacked("postgresql-15", "postgresql-client-15")
 
 
 def nfs() -> str:
-    """Returns a directory with Debian's NFS client and server. Installing them would start services."""
-    def unpack(directory: str) -> None:
-        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", "nfs-common", "nfs-kernel-server",
-                        "libtirpc3", "libtirpc-common", "libnfsidmap1", "libwrap0", "netbase"], cwd=directory, check=True)
-        for package in glob.glob(f"{directory}/*.deb"):
-            subprocess.run(["dpkg-deb", "--extract", package, directory], check=True)
-            os.unlink(package)
-
-    return cached("nfs", unpack)
+    return unpacked("nfs-common", "nfs-kernel-server", "libtirpc3", "libtirpc-common", "libnfsidmap1", "libwrap0", "netbase")
 
 
 def firewalls():
@@ -123,12 +118,15 @@ def kubectl_in(archive):
     raise AssertionError(f"no kubectl among {archive.namelist()}")
 
 
+def pip() -> list[str]:
+    directory = cached("pip", lambda target: subprocess.run([sys.executable, "-m", "venv", target], check=True))
+    return [f"{directory}/bin/python3", "-m", "pip"]
+
+
 def wheel(requirement):
-    python = cached("pip", lambda folder: subprocess.run(
-        [sys.executable, "-m", "venv", folder], check=True)) + "/bin/python3"
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(
-            [python, "-m", "pip", "download", "--quiet", "--disable-pip-version-check", "--no-deps",
+            [*pip(), "download", "--quiet", "--disable-pip-version-check", "--no-deps",
              "--only-binary", ":all:", "--dest", folder, requirement], check=True)
         with open(glob.glob(f"{folder}/*.whl")[0], "rb") as file:
             return zipfile.ZipFile(io.BytesIO(file.read()))
@@ -141,6 +139,7 @@ def cached(name, fill):
     with open(f"{folder}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(f"{folder}/complete"):
+            assert not os.environ.get("KEELSON_OFFLINE"), f"{name} was not downloaded: add it to runner/downloads.py"
             print(f"lab: preparing {name}", file=sys.stderr, flush=True)
             shutil.rmtree(folder, ignore_errors=True)
             os.mkdir(folder)

@@ -14,7 +14,8 @@ GOPATH = "/usr/share/gocode"
 def build():
     """Returns the path of the test binary."""
     assert os.path.isdir(f"{GOPATH}/src/go.etcd.io/etcd"), "apt-get install -y golang-etcd-server-dev"
-    directory = supplies.cached("go-client", lambda _: None)
+    directory = f"{supplies.BUILD}/go-client"
+    os.makedirs(directory, exist_ok=True)
     environment = {"GO111MODULE": "off", "GOPATH": GOPATH, "GOCACHE": f"{directory}/cache", "CGO_ENABLED": "0"}
     lab.run(supplies.need("go", "golang-go"), "test", "-c", "-vet=off", "-o", f"{directory}/tests", "go_client_test.go",
             cwd=Path(__file__).parent, env=environment, timeout=900)

@@ -115,5 +115,5 @@ class Tooz(ThreeMembers):
 
 
 if __name__ == "__main__":
-    sys.path.append(pypi.directory("etcd3gw==2.8.0", "tooz==9.2.0"))
+    sys.path.append(pypi.openstack_clients())
     sys.exit(main())

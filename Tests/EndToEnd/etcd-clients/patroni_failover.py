@@ -117,6 +117,6 @@ class Failover(ThreeMembers):
 
 
 if __name__ == "__main__":
-    PYTHON = pypi.python("patroni[etcd3]==4.1.6", "psycopg2-binary==2.9.13")
+    PYTHON = pypi.patroni()
     POSTGRESQL = supplies.postgresql() + "/usr/lib/postgresql/15/bin"
     sys.exit(main())

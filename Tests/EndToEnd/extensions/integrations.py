@@ -48,5 +48,5 @@ class Operator(script_case.ScriptCase):
 if __name__ == "__main__":
     supplies.need("openssl", "openssl")
     KUBECTL: str = supplies.kubectl("1.37")
-    PYTHON: str = pypi.python("dask-kubernetes==2026.3.0", "kopf==1.45.2", "kr8s==0.20.15")
+    PYTHON: str = pypi.dask_operator()
     sys.exit(script_case.main())

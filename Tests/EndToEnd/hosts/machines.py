@@ -101,7 +101,7 @@ class Machine:
             ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--kill-child", "sh", "-ec", BOOT],
             cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env={
                 "PATH": "/usr/sbin:/usr/bin", "LOWER": ROOT, "NAME": self.name, "ADDRESS": self.address,
-                "GATEWAY": OWN_ADDRESS, "LIBRARIES": " ".join(swift_libraries())})
+                "GATEWAY": OWN_ADDRESS, "LIBRARIES": supplies.PROGRAMS if ROOT == "/" else " ".join(swift_libraries())})
         assert self.holder.stdout.readline() == b"\n", f"{self.name} does not boot"
         self.pid = int(Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text())
         lab.run(*f"ip link add to-{self.name} up master switch type veth peer eth0 netns {self.pid}".split(),
@@ -115,6 +115,7 @@ class Machine:
             return
         lab.run("ip", "link", "set", f"to-{self.name}", "down")
         lab.run("ip", "link", "delete", f"to-{self.name}")
+        isolation.report_cpu_time(self.pid)
         with self.holder, open(os.pidfd_open(self.pid)) as first:
             self.holder.kill()
             # The first process ends last.
@@ -124,7 +125,7 @@ class Machine:
             os.rmdir(group)
 
     def command(self, line):
-        variables = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root"} | self.environment
+        variables = {"PATH": f"/usr/local/bin:/usr/sbin:/usr/bin:{supplies.PROGRAMS}", "HOME": "/root"} | self.environment
         return ["nsenter", f"--target={self.pid}", "--mount", "--net", "--uts", "--pid", "env", "-i",
                 *map("=".join, variables.items()), "sh", "-ec", line]
 
@@ -190,7 +191,7 @@ def with_clock(offset):
 def swift_libraries():
     """Returns the folders that a debug build needs beside Debian's."""
     found = re.findall(r"=> (\S+)/libswift", lab.run("ldd", lab.KEELSON, check=False).stdout)
-    return set(found) if ROOT != "/" else set()
+    return set(found)
 
 
 class Writer:
@@ -257,9 +258,7 @@ class Case(unittest.TestCase):
         victim.run("keelson up")
         for host in hosts:
             lab.until(host.is_sound, host.logs)
-        print(f"{victim.name}: {writer.longest_pause():.2f} s, ", end="", flush=True)
-        # CI has busy neighbours. A connection that hangs on the lost host costs more than its bound too.
-        self.assertLess(writer.longest_pause(), 3 if lab.WHOLE else 4.5)
+        lab.measured("host-loss", writer.longest_pause())
         return writer.longest_pause()
 
 
@@ -318,7 +317,7 @@ def main(body):
     FIREWALLS = supplies.firewalls()
     supplies.postgresql()
     if lab.WHOLE:
-        ROOT = bootstrap.root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
+        ROOT = bootstrap.host_root()
     lab.KUBECTLS["1.37"], lab.IMAGES = supplies.kubectl("1.37"), supplies.images()
     with tempfile.TemporaryDirectory(prefix="keelson-hosts-") as lab.SCRATCH:
         return isolation.run(lambda: inside(body))

@@ -93,12 +93,6 @@ def initrd(root, busybox, modules):
                           check=True, capture_output=True).stdout
 
 
-def fetch_apparmor(folder):
-    """Unpacks the package, because installing it would enable a service on this machine."""
-    subprocess.run(["apt-get", "-qq", "download", "apparmor"], cwd=folder, check=True)
-    subprocess.run(["dpkg-deb", "--extract", next(Path(folder).glob("*.deb")), folder], check=True)
-
-
 def run(command, booted_root=None, own_time=False, apparmor=False):
     """Returns the command's exit code. Of the environment, it gets PATH and KEELSON*.
 
@@ -110,7 +104,7 @@ def run(command, booted_root=None, own_time=False, apparmor=False):
     # The guest is about fifteen times slower, and its clock runs on while QEMU waits for a core.
     environment.append("LAB_DEADLINE_SECONDS=300")
     if apparmor and not booted_root:
-        tools = supplies.cached("apparmor", fetch_apparmor)
+        tools = supplies.unpacked("apparmor")
         environment.append(f"PATH={os.environ['PATH']}:{tools}/sbin:{tools}/usr/sbin")
         command = ["sh", "-c", 'mount -t securityfs none /sys/kernel/security && exec "$@"', "-", *command]
     with tempfile.TemporaryDirectory() as scratch:

@@ -28,3 +28,12 @@ def root(*further):
         Path(target, "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
 
     return supplies.cached("+".join(["debian", *packages]), fill) + "/root"
+
+
+def host_root() -> str:
+    return root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
+
+
+def firewall_root() -> str:
+    return root(
+        "apparmor", "busybox", "curl", "docker-registry", "docker.io", "firewalld", "iproute2", "iptables", "ufw")

@@ -172,6 +172,5 @@ if __name__ == "__main__":
     supplies.images()
     supplies.kubectl(max(supplies.KUBECTL_WHEELS))
     ROOT = bootstrap.root()
-    FIREWALLS_ROOT = bootstrap.root(
-        "apparmor", "busybox", "curl", "docker-registry", "docker.io", "firewalld", "iproute2", "iptables", "ufw")
+    FIREWALLS_ROOT = bootstrap.firewall_root()
     sys.exit(isolation.run(lambda: int(not unittest.main(exit=False, verbosity=2).result.wasSuccessful())))

@@ -95,7 +95,7 @@ class MoreApps(AppCase):
             self.cluster.keelson("addon", "disable", name)
         folder = self.folder("bare", {"Dockerfile": (
             'FROM scratch\nCOPY . /\nEXPOSE 80\nCMD ["/busybox", "httpd", "-f"]\n')})
-        lab.run("cp", "/bin/busybox", str(folder))
+        lab.run("cp", lab.need("busybox", "busybox-static"), str(folder))
         url = self.new(folder).stdout.split()[-1]
         write(folder, {"version": "two"})
         self.new(folder, self.editor())

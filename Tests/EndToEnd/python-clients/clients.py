@@ -47,8 +47,6 @@ class Watchers(script_case.ScriptCase):
 
 
 if __name__ == "__main__":
-    PYTHON: str = pypi.python("kubernetes==37.0.2", "kubernetes-asyncio==37.3.0", "lightkube==1.0.1",
-                              "pykube-ng==23.6.0", "kr8s==0.20.15", "google-auth==2.63.7")
-    OLDER: dict[str, str] = {version: pypi.directory("--no-deps", f"kubernetes=={version}")
-                             for version in ("24.2.0", "31.0.0", "34.1.0")}
+    PYTHON: str = pypi.kubernetes_clients()
+    OLDER: dict[str, str] = pypi.older_kubernetes_clients()
     sys.exit(script_case.main())

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -13,9 +14,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from child import MARKER
-from discovery import PROJECT, SWIFT_SUITE, Test
+from suites import HERE, PROJECT, Test
 
 CLEANUP_SECONDS = 30
+# A kernel with autogroups shares time among sessions first, so the session's priority is lowered too.
+LOW_PRIORITY = ["sh", "-c", '[ ! -w /proc/self/autogroup ] || echo 19 > /proc/self/autogroup; exec nice -n 19 "$@"', "-"]
+ISOLATED = [sys.executable, str(HERE.parent / "containers/isolation.py")]
+# A background job may get no CPU time until the other jobs have finished.
+BACKGROUND_TIMEOUT_FACTOR = 6
 interrupted = threading.Event()
 
 
@@ -25,6 +31,7 @@ class Result:
     seconds: float
     failure: str = ""
     output: str = ""
+    count: int = 1
 
 
 class Job:
@@ -32,26 +39,47 @@ class Job:
 
     def __init__(self, tests: list[Test], log: Path, timeout: float) -> None:
         self.tests, self.suite, self.log = tests, tests[0].suite, log
-        self.timeout = timeout + 2 * tests[0].slow_seconds
-        self.progress = time.monotonic()
-        self.problem = ""
+        self.name, self.is_exclusive = tests[0].job_name, tests[0].is_exclusive
+        self.is_background = tests[0].is_in(self.suite.background)
+        self.timeout = timeout * (BACKGROUND_TIMEOUT_FACTOR if self.is_background else 1) + 2 * tests[0].slow_seconds
+        self.progress = self.seconds = self.cpu_seconds = 0.0
+        self.problem, self.has_passed = "", False
 
     def results(self) -> Iterator[Result]:
-        return self.swift_results() if self.suite.name == SWIFT_SUITE else self.python_results()
+        if not (PROJECT / self.suite.needs).exists():
+            yield Result(self.name, 0, f"{self.suite.needs} is missing: run `.ci/whole prepare`")
+            return
+        run = self.swift_results if self.suite.swift else self.command_results if self.suite.commands else self.python_results
+        has_failed = False
+        for result in run():
+            has_failed |= bool(result.failure)
+            yield result
+        self.has_passed = not has_failed
+
+    def command_results(self) -> Iterator[Result]:
+        output = "".join(self.lines(["bash", "-ec", self.tests[0].local_name]))
+        yield Result(self.name, self.seconds, self.problem and f"{output}{self.problem}")
 
     def swift_results(self) -> Iterator[Result]:
         test, = self.tests
-        output = "".join(self.lines(["--filter", "^" + re.escape(test.local_name)]))
-        if not self.problem and ("Test run with 1 test " not in output or "➜ Test" in output):
-            self.problem = "the test did not run"
-        details = re.sub(r"(?m)^(◇|✘ Suite|✘ Test run|↳ Testing Library|↳ Target Platform).*\n", "", output)
-        yield Result(test.name, time.monotonic() - self.progress, self.problem and f"{details}{self.problem}")
+        pattern = "^" + re.escape(test.local_name if self.suite.target else f"{test.local_name}.")
+        isolated = ISOLATED if self.suite.isolate else []
+        output = "".join(self.lines([*isolated, *self.suite.command(), "--no-parallel", "--filter", pattern]))
+        if not self.problem and (f"Test run with {test.count} test" not in output or "➜ Test" in output):
+            self.problem = f"not all of its {test.count} tests ran"
+        details = re.sub(r"(?m)^(◇|✔|✘ Suite|✘ Test run|↳ Testing Library|↳ Target Platform).*\n", "", output)
+        if "Test run with" not in output:
+            details += "".join(re.findall(r"(?m)^◇ Test.*\n", output)[-1:])
+        yield Result(self.name, self.seconds, self.problem and f"{details}{self.problem}", count=test.count)
 
     def python_results(self) -> Iterator[Result]:
         pending = [test.local_name for test in self.tests]
         isolate = ["--isolate"] if self.suite.isolate else []
         output, has_failed = "", False
-        for line in self.lines([*isolate, "--", *self.suite.arguments, *pending]):
+        for line in self.lines([*self.suite.command(), *isolate, "--", *self.suite.arguments, *pending]):
+            if line.startswith("@killed-cpu "):
+                self.cpu_seconds += float(line.split()[1])
+                continue
             if not line.startswith(MARKER):
                 output += line
                 continue
@@ -66,27 +94,39 @@ class Job:
             missing = f"; {len(pending)} tests have no result, starting with {pending[0]}" if pending else ""
             # The stack of an interrupted suite stays in its log.
             details = "" if interrupted.is_set() else output.strip()
-            yield Result(self.suite.name, time.monotonic() - self.progress,
+            yield Result(self.name, time.monotonic() - self.progress,
                          f"{details}\n{self.problem or 'exit status 0'}{missing}")
 
-    def lines(self, arguments: list[str]) -> Iterator[str]:
+    def lines(self, command: list[str]) -> Iterator[str]:
         """Runs the process and yields its output. A pipe would stay open if a daemon inherited it."""
+        start = self.progress = time.monotonic()
+        priority = LOW_PRIORITY if self.is_background else []
+        self.log.write_text("")
         with open(self.log, "ab") as writer, open(self.log, errors="replace") as reader:
             process = subprocess.Popen(
-                [*self.suite.under, *self.suite.command(), *arguments], cwd=PROJECT, start_new_session=True,
+                [*priority, *self.suite.under, *command], cwd=PROJECT, start_new_session=True,
                 env=os.environ | self.suite.environment, stdin=subprocess.DEVNULL, stdout=writer, stderr=writer)
             partial, status = "", None
             while status is None:
                 if interrupted.wait(0.1) or time.monotonic() - self.progress > self.timeout:
                     self.problem = "interrupted" if interrupted.is_set() else f"timed out after {self.timeout:g} s"
                     stop(process)
-                status = process.poll()
+                status, self.seconds = self.poll(process), time.monotonic() - start
                 *complete, partial = (partial + reader.read()).split("\n")
                 yield from (f"{line}\n" for line in complete)
         if status != 0 and not self.problem:
             self.problem = f"exit status {status}"
         if not partial.startswith(MARKER):
             yield partial
+
+    def poll(self, process: subprocess.Popen) -> int | None:
+        """Like Popen.poll, but also records the CPU time of the process and its descendants."""
+        if process.returncode is None:
+            pid, status, usage = os.wait4(process.pid, os.WNOHANG)
+            if pid:
+                process.returncode = os.waitstatus_to_exitcode(status)
+                self.cpu_seconds += usage.ru_utime + usage.ru_stime
+        return process.returncode
 
 
 def stop(process: subprocess.Popen) -> None:

@@ -2,13 +2,25 @@
 
 import re
 
-from execution import Result
+from execution import Job, Result
 
 SUMMARY_LINES = 60
 
 
 def line(result: Result) -> str:
     return f"{'FAIL' if result.failure else 'ok':4} {result.seconds:6.1f} s  {result.name}"
+
+
+def times(jobs: list[Job], seconds: float) -> str:
+    """Returns a table with the wall and CPU time of each suite, summed over its jobs."""
+    def row(name: str, own: list[Job], wall: float) -> str:
+        count = sum(test.count for job in own for test in job.tests)
+        return f"{count:6} {wall:7.0f} {sum(job.cpu_seconds for job in own):7.0f}  {name}"
+
+    jobs = [job for job in jobs if job.seconds]
+    suites = {name: [job for job in jobs if job.suite.name == name] for name in sorted({job.suite.name for job in jobs})}
+    rows = [row(name, own, sum(job.seconds for job in own)) for name, own in suites.items()]
+    return "\n".join(["", " tests  wall s   CPU s  suite", *rows, row("all, in parallel", jobs, seconds)])
 
 
 def excerpt(failure: str, count: int) -> list[str]:
@@ -20,7 +32,7 @@ def excerpt(failure: str, count: int) -> list[str]:
     return lines[start:start + count]
 
 
-def summary(results: list[Result], seconds: float) -> str:
+def summary(results: list[Result]) -> str:
     """Returns every failure in full. If that is long, excerpts follow, because a CI service may
     show only the end of a log."""
     failures = [result for result in results if result.failure]
@@ -31,4 +43,5 @@ def summary(results: list[Result], seconds: float) -> str:
         lines += ["", "Summary of the failures:"]
         for result in failures:
             lines += [line(result), *excerpt(result.failure, max(1, SUMMARY_LINES // len(failures) - 1))]
-    return "\n".join([*lines, f"{len(results) - len(failures)} passed, {len(failures)} failed in {seconds:.0f} s"])
+    passed = sum(result.count for result in results if not result.failure)
+    return "\n".join([*lines, f"{passed} passed, {len(failures)} failed"])

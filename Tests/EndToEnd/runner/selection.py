@@ -4,10 +4,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 from pathlib import Path
 
-from discovery import SLICE_SECONDS, SWIFT_SUITE, DiscoveryError, Test
-
-# An estimate for one test that is not marked as slow.
-REGULAR_SECONDS = 5
+from discovery import DiscoveryError
+from suites import TIERS, Test
 
 
 def name_part(root: Path, argument: str) -> str:
@@ -23,35 +21,26 @@ def name_part(root: Path, argument: str) -> str:
 def matching(tests: list[Test], filters: Sequence[str]) -> list[Test]:
     for part in filters:
         if not any(part in test.name for test in tests):
-            raise DiscoveryError(f"no test matches {part!r}; --list shows the names")
+            raise DiscoveryError(f"no test matches {part!r}; --list shows the names and tiers")
     return [test for test in tests if not filters or any(part in test.name for part in filters)]
 
 
-def slices(tests: list[Test]) -> dict[str, int]:
-    """Returns the slice number, from 1, of each slow group that fits in a slice."""
-    groups = {test.group: test.slow_seconds for test in tests
-              if 0 < test.slow_seconds <= SLICE_SECONDS and not test.suite.needs}
-    totals = [0] * -(-sum(groups.values()) // SLICE_SECONDS)
-    numbers = {}
-    for group in sorted(groups, key=lambda group: (-groups[group], group)):
-        shortest = totals.index(min(totals))
-        totals[shortest] += groups[group]
-        numbers[group] = shortest + 1
-    return numbers
+def in_tier(tests: list[Test], tier: str) -> list[Test]:
+    return [test for test in tests if TIERS.index(test.tier) <= TIERS.index(tier)]
 
 
-def schedule(test: Test, numbers: dict[str, int]) -> str:
-    """Returns the kind of run that includes the test."""
-    if test.group in numbers:
-        return f"slice {numbers[test.group]}"
-    return "whole" if test.slow_seconds or test.suite.needs else "regular"
+def named(tests: list[Test], filters: Sequence[str]) -> list[Test]:
+    """Returns the regular tests that each filter matches, or all of its tests if none is regular."""
+    selected: set[Test] = set()
+    for part in filters or [""]:
+        matches = matching(tests, [part])
+        selected.update(in_tier(matches, "ci") or matches)
+    return [test for test in tests if test in selected]
 
 
 def jobs(tests: list[Test]) -> list[list[Test]]:
-    """Returns the tests of each process, longest first. A slow group gets its own process and
-    cluster, so that its result does not depend on the other tests in its slice."""
+    """Returns the tests of each process."""
     found = defaultdict(list)
     for test in tests:
-        is_alone = test.slow_seconds or test.suite.name == SWIFT_SUITE
-        found[test.suite, test.is_exclusive, test.group if is_alone else ""].append(test)
-    return sorted(found.values(), key=lambda job: job[0].slow_seconds or len(job) * REGULAR_SECONDS, reverse=True)
+        found[test.job_name].append(test)
+    return list(found.values())

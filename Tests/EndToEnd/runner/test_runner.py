@@ -9,8 +9,10 @@ from pathlib import Path
 
 import discovery
 import execution
+import records
 import report
 import selection
+import suites
 
 
 class Runner(unittest.TestCase):
@@ -84,12 +86,12 @@ class Runner(unittest.TestCase):
 
     def test_the_command_refuses_an_empty_selection_and_a_wrong_binary(self):
         for arguments, binary, message in [
-            (["--language=python", "--exclude=/test_", "--exclude=/"], "/bin/true", "no test is selected"),
-            (["runner/", "--exclude=runner/", "--exclude=other"], "/bin/true", "no test matches"),
+            (["runner/", "--exclude=/"], "/bin/true", "no test is selected"),
+            (["runner/typo", "--exclude=other"], "/bin/true", "no test matches"),
             (["runner/"], "/bin/true", "is not a keelson binary"),
             (["runner/"], "/etc/passwd", "Permission denied"),
         ]:
-            done = subprocess.run([discovery.HERE.parent / "run", *arguments], env=os.environ | {"KEELSON": binary},
+            done = subprocess.run([suites.HERE.parent / "run", *arguments], env=os.environ | {"KEELSON": binary},
                                   capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stderr.splitlines()[-1], f"^error: .*{message}")
@@ -98,18 +100,48 @@ class Runner(unittest.TestCase):
         with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
             selection.matching(self.discover("def test_a(self): pass"), ["test_a", "typo"])
         with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
-            self.discover("def test_a(self): pass", area={"exclusive": ["typo"]})
+            self.discover("def test_a(self): pass", area={"main": ["typo"]})
 
-    def test_slow_tests_are_divided_into_slices(self):
-        tests = self.discover("".join(f"@lab.slow({seconds})\ndef test_{index}(self): pass\n"
-                                      for index, seconds in enumerate([170, 90, 80, 600])) + "def test_a(self): pass")
-        numbers = selection.slices(tests)
-        self.assertEqual([selection.schedule(test, numbers) for test in tests],
-                         ["slice 1", "slice 2", "slice 2", "whole", "regular"])
+    def test_an_exclusive_test_needs_a_reason(self):
+        for exclusive in ["test_a"], {"test_a": ""}:
+            with self.assertRaisesRegex(discovery.DiscoveryError, "give a reason"):
+                self.discover("def test_a(self): pass", area={"exclusive": exclusive})
+
+    def test_each_test_has_a_tier_and_each_file_has_a_job(self):
+        self.discover("def test_c(self): pass", file="test_other.py")
+        slow = "".join(f"@lab.slow({seconds})\ndef test_{index}(self): pass\n" for index, seconds in enumerate([170, 90, 600]))
+        tests = self.discover(slow + "def test_a(self): pass\ndef test_b(self): pass",
+                              area={"main": ["test_a", "test_0"], "regular": ["test_1"]})
+        self.assertEqual([test.tier for test in tests], ["slow", "ci", "whole", "main", "ci", "ci"])
+        self.assertEqual([len(job) for job in selection.jobs(tests)], [1, 1, 1, 2, 1])
+
+    def test_only_a_job_that_passed_with_its_cleanup_is_skipped_on_resume(self):
+        passes = records.Passes(self.root / "passes")
+        for body, remaining in ("self.fail()", 1), ("atexit.register(os._exit, 3)", 1), ("os._exit(0)", 1), ("pass", 0):
+            job = execution.Job(self.discover(f"def test_a(self): {body}"), self.root / "log", 60)
+            list(job.results())
+            passes.add(job)
+            self.assertEqual(len(records.Passes(passes.path).remaining(job.tests)), remaining, body)
+
+    def test_any_change_to_a_file_or_setting_invalidates_the_passes(self):
+        file = self.root / "area/file"
+        digests = {records.digest([self.root], "other")}
+        for change in file.touch, lambda: file.write_text("a"), lambda: file.rename(self.root / "moved"):
+            change()
+            digests.add(records.digest([self.root], ""))
+        (self.root / "moved").touch()
+        self.assertEqual(len(digests | {records.digest([self.root], "")}), 4)
+
+    def test_a_command_reports_its_failure_and_the_cpu_time_of_its_children(self):
+        command = "(ulimit -t 1; while :; do :; done) || echo stopped; exit 3"
+        job = execution.Job(discovery.command_tests(suites.Suite("checks", self.root, commands=[command])), self.root / "log", 60)
+        result, = job.results()
+        self.assertIn("stopped\nexit status 3", result.failure)
+        self.assertGreater(job.cpu_seconds, 0.5)
 
     def test_the_end_of_the_summary_has_every_assertion_message(self):
         results = self.results("".join(f"def test_{name}(self): self.fail('{name}' + '\\nlog' * 500)\n" for name in "abc"))
-        lines = report.summary(results, 0).splitlines()
+        lines = report.summary(results).splitlines()
         self.assertGreater(len(lines), 1500)
         for name in "abc":
             self.assertIn(f"AssertionError: {name}", lines[-70:])

@@ -8,6 +8,16 @@ func installed(_ path: String, by package: String) throws -> URL {
   return URL(filePath: path)
 }
 
+/// Returns a program of Debian's package prometheus, which is unpacked and not installed.
+func prometheusProgram(_ name: String) throws -> URL {
+  let url = URL(filePath: #filePath).appending(path: "../../../../.build/lab/bin/\(name)")
+    .standardized
+  try #require(
+    FileManager.default.fileExists(atPath: url.path),
+    "the Debian package prometheus is missing: run Tests/run download")
+  return url
+}
+
 /// Runs a program that has to succeed.
 func output(of program: URL, _ arguments: [String]) throws -> Data {
   let (process, pipe) = (Process(), Pipe())

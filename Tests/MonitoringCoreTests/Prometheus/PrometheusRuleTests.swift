@@ -88,6 +88,6 @@ import Testing
     let path = try folder.write(Bytes(groups.text()), to: "rules.yml")
     let tests: JSONValue = ["rule_files": [.string(path)], "tests": [test]]
     let arguments = ["test", "rules", try folder.write(Bytes(tests.text()), to: "tests.yml")]
-    _ = try output(of: installed("/usr/bin/promtool", by: "prometheus"), arguments)
+    _ = try output(of: prometheusProgram("promtool"), arguments)
   }
 }

@@ -15,7 +15,7 @@ final class RealPrometheus {
   init(holding series: [TimeSeries]) throws {
     folder = try ScratchFolder()
     let log = Pipe()
-    process.executableURL = try installed("/usr/bin/prometheus", by: "prometheus")
+    process.executableURL = try prometheusProgram("prometheus")
     process.arguments = [
       "--config.file=\(try folder.write(Bytes(), to: "empty.yml"))",
       "--storage.tsdb.path=\(folder.url.path)/data", "--web.listen-address=127.0.0.1:0",

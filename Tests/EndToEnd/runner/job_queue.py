@@ -1,0 +1,53 @@
+"""Runs jobs in parallel, as many as the processors have time for."""
+
+import os
+import time
+from collections.abc import Callable
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from pathlib import Path
+
+from execution import Job, interrupted
+
+CORES = len(os.sched_getaffinity(0))
+SAMPLE_SECONDS = 1.5
+# Clusters have deadlines, so they need some spare CPU time. Background jobs use it in the meantime.
+BUSY_SHARE_MAX = 0.8
+
+
+def next_job(pending: list[Job], running: list[Job], limit: int, has_spare_time: bool) -> Job | None:
+    """Returns the first pending job that can start now."""
+    if any(job.is_exclusive for job in running) or len(running) >= limit:
+        return None
+    for job in pending:
+        count = sum(other.is_background == job.is_background for other in running)
+        if not job.is_exclusive and (count < CORES or has_spare_time and not job.is_background):
+            return job
+    return pending[0] if pending and not running else None
+
+
+def busy_seconds() -> float:
+    """Returns the CPU time that our processors have spent on anything but low-priority processes."""
+    names = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = [row[1:9] for row in map(str.split, Path("/proc/stat").read_text().splitlines()) if row[0] in names]
+    ticks = sum(int(each) for user, _nice, system, _idle, _iowait, *others in rows for each in (user, system, *others))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def run(jobs: list[Job], limit: int, run_job: Callable[[Job], None]) -> None:
+    pending = list(jobs)
+    running: dict[Future, Job] = {}
+    sampled, busy = time.monotonic(), busy_seconds()
+    with ThreadPoolExecutor(limit) as pool:
+        while running or pending and not interrupted.is_set():
+            has_spare_time = False
+            if (elapsed := time.monotonic() - sampled) >= SAMPLE_SECONDS:
+                previous, sampled, busy = busy, time.monotonic(), busy_seconds()
+                has_spare_time = busy - previous < BUSY_SHARE_MAX * CORES * elapsed
+            while not interrupted.is_set() and (job := next_job(pending, list(running.values()), limit, has_spare_time)):
+                pending.remove(job)
+                running[pool.submit(run_job, job)] = job
+                # The next sample shows the load of this job.
+                has_spare_time = has_spare_time and job.is_background
+            for future in wait(running, SAMPLE_SECONDS / 3, FIRST_COMPLETED).done:
+                del running[future]
+                future.result()
