@@ -45,9 +45,7 @@ def for_main() -> None:
     if not Path(supplies.PROGRAMS, "etcd").exists():
         subprocess.run(["apt-get", "update", "-qq"], check=False)
     for download in (supplies.programs, supplies.images, supplies.containerd, supplies.rsyslog, supplies.bird,
-                     supplies.postgresql, supplies.firewalls, history_lab.helm, pypi.imported_by_tests,
-                     pypi.kubernetes_clients, pypi.older_kubernetes_clients, pypi.dask_operator,
-                     pypi.openstack_clients, pypi.patroni):
+                     supplies.postgresql, supplies.firewalls, history_lab.helm, pypi.imported_by_tests):
         download()
     for version in supplies.KUBECTL_WHEELS:
         link(f"kubectl-{version}", Path(supplies.kubectl(version)).parent)
@@ -57,8 +55,9 @@ def for_main() -> None:
 def for_ci() -> None:
     for_main()
     install("fish", "lua-check", "qemu-system-x86", "zsh")
-    second_kernel.kernel()
-    supplies.nfs()
+    for download in (second_kernel.kernel, supplies.nfs, pypi.kubernetes_clients, pypi.older_kubernetes_clients,
+                     pypi.dask_operator, pypi.openstack_clients, pypi.patroni):
+        download()
     link("python", Path(pypi.python("ruff==0.17.8", "mypy==2.5.0", "hpack==4.1.0", "tzdata==2026.6")).parents[1])
     conda("javascript", "eslint=10.1.0", "typescript=5.9.3")
 
