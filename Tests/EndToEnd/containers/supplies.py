@@ -55,6 +55,10 @@ def programs() -> None:
     for path in glob.glob(f"{unpacked(*PROGRAM_PACKAGES)}/**/*bin/*", recursive=True):
         if not os.path.lexists(target := f"{PROGRAMS}/{os.path.basename(path)}"):
             os.link(path, target)
+    # The Ingress controller runs haproxy as the user that its package creates.
+    if subprocess.run(["id", "haproxy"], capture_output=True).returncode != 0:
+        subprocess.run(["useradd", "--system", "--user-group", "--shell=/usr/sbin/nologin",
+                        "--home-dir=/var/lib/haproxy", "haproxy"], check=True)
 
 
 def images():

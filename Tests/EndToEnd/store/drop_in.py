@@ -19,6 +19,7 @@ import urllib.request
 from pathlib import Path
 
 import grpc
+import supplies
 import wire
 from members import (
     ENVIRONMENT,
@@ -258,7 +259,7 @@ class Systemd(DropInCase):
         return receiver
 
     def test_the_variables_of_debians_unit_make_a_ready_member(self):
-        unit = Path("/lib/systemd/system/etcd.service").read_text()
+        unit = Path(supplies.unpacked(*supplies.PROGRAM_PACKAGES), "lib/systemd/system/etcd.service").read_text()
         self.assertIn("Type=notify", unit)
         text = unit.replace("%H", "host1").replace("/var/lib", self.folder)
         variables = dict(line.split("=", 2)[1:] for line in text.splitlines() if line.startswith("Environment="))
