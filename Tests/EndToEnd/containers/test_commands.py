@@ -46,7 +46,9 @@ class Commands(lab.Case):
         self.assertIn("runc does not support paths that contain a comma", said)
         lines = re.findall(r"export KUBECONFIG=.*|kubectl get nodes|KEELSON_DIR=.* status", said)
         self.assertEqual(len(lines), 3)
-        self.assertIn("n1", lab.run("sh", "-ec", "\n".join(lines)).stdout)
+        done = lab.run("sh", "-ec", "\n".join(lines), check=False)
+        self.assertRegex(done.stdout, r"(?s)\nn1 .*ContainersUnavailable: .* comma")
+        self.assertEqual(done.returncode, 1)
 
     def test_the_status_tells_of_a_node_that_shuts_down(self):
         folder = self.folder("cluster")
