@@ -16,6 +16,17 @@ POOL = "10.243.0.200-10.243.0.219,fd00:10:243::100/120"
 CLIENT = ["10.243.0.100", "fd00:10:243::99"]
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 
+# A cloud is a folder here. While the file `gate` exists, a call hangs after it has had its effect.
+PROVIDER = """#!/bin/sh -e
+cd "$(dirname "$0")"
+if [ -e broken ]; then echo "the quota is used up" >&2; exit 1; fi
+case $1 in
+  ensure) cat > "$2"; echo '{"ingress": [{"hostname": "lb.example"}]}' ;;
+  delete) rm -f "$2" ;;
+esac
+if [ -e gate ]; then echo $PPID > caller; exec sleep 60; fi
+"""
+
 
 def socket_in(place, address, kind=TCP, seconds=10):
     with place.entered():
