@@ -41,7 +41,11 @@ KEPT_MODULES = ("net", "lib", "crypto", "arch/x86/crypto", "fs/9p", "fs/netfs", 
 # A busy host spoils the calibration of the TSC, and the boot then hangs. The HPET counts real time.
 KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog "
                 "random.trust_cpu=on cryptomgr.notests tsc=unstable clocksource=hpet "
-                "no_timer_check rcupdate.rcu_cpu_stall_timeout=300")
+                "no_timer_check rcupdate.rcu_cpu_stall_timeout=300 "
+                # These save the emulator from clearing memory, and from translating code again.
+                "init_on_alloc=0 transparent_hugepage=never norandmaps")
+# With ERMS, programs copy memory with an instruction that QEMU emulates byte by byte.
+CPU = "max,la57=off,erms=off"
 
 
 def kernel():
@@ -116,7 +120,7 @@ def run(command, booted_root=None, own_time=False, apparmor=False):
         share = "local,security_model=none,multidevs=remap,mount_tag="
         subprocess.run(
             [qemu, "-no-user-config", "-nodefaults", "-no-reboot", "-display", "none", "-m", "4096",
-             "-accel", "tcg", "-cpu", "max,la57=off", "-kernel", f"{folder}/vmlinux",
+             "-accel", "tcg", "-cpu", CPU, "-kernel", f"{folder}/vmlinux",
              "-initrd", f"{folder}/initrd", "-append", f"{KERNEL_FLAGS} apparmor={int(apparmor)}",
              *(["-icount", "shift=0"] if own_time else []),
              "-serial", f"file:{job}/console", "-serial", "stdio",
