@@ -48,7 +48,9 @@ import Transport
     let server = try EchoServer(loop: EventLoop(), limits: limits)
     let client = client(of: server)
     var generator = PRNG(seed: 7)
-    let request = Bytes((0..<20_000_000).map { _ in UInt8(truncatingIfNeeded: generator.next()) })
+    // The length is prime, so that no two frames are equal.
+    let block = (0..<100_003).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
+    let request = Bytes((0..<200).reduce(into: [UInt8]()) { all, _ in all += block })
     var outcome: Result<Bytes, GRPCCallError>?
     client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
     wait(server) { outcome != nil }
@@ -73,7 +75,8 @@ import Transport
 
   @Test func `parts of messages on many streams are bounded together`() throws {
     var limits = HTTPServerLimits()
-    limits.heldBytesMax = 1_000_000
+    // Ten streams fit whether or not their prefixes count.
+    limits.heldBytesMax = 1_050_000
     let server = try EchoServer(loop: EventLoop(), limits: limits)
     var http2 = HTTP2Connection(role: .client)
     let client = try RawClient(to: server.address, loop: server.loop)
@@ -99,7 +102,6 @@ import Transport
       while let output = http2.takeOutput(into: &events) { client.connection?.write(output) }
       for case .reset(_, let code) in events where code == .enhanceYourCalm { resets += 1 }
       events.removeAll()
-      // Ten streams fit under the bound.
       return resets == 20
     }
     #expect(seesResets, "\(resets) resets")
