@@ -19,8 +19,7 @@ VARIABLES = {
 def folder():
     """Returns the unpacked package. apt gets lists of its own, so the host's stay as they are."""
     def fetch(target):
-        sources = Path("/etc/apt/sources.list.d/debian.sources").read_text()
-        Path(target, "own.sources").write_text(re.sub(r"Types:.*", "Types: deb-src", sources))
+        Path(target, "own.list").write_text(f"deb-src {supplies.mirror()} bookworm main\n")
         Path(target, "lists/partial").mkdir(parents=True)
         apt = ["apt-get", "-qq", f"-oDir::Etc::sourceparts={target}", f"-oDir::Cache={target}",
                f"-oDir::State::lists={target}/lists"]

@@ -37,6 +37,12 @@ def need(program, package):
     return path
 
 
+def mirror() -> str:
+    """Returns the URL from which apt gets Debian 12. Other repositories, such as Docker's, use its codename too."""
+    return subprocess.check_output(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian",
+                                    "Codename: bookworm"], text=True).split()[0]
+
+
 def unpacked(*packages: str) -> str:
     """Returns a directory with the files of Debian packages, without installing them or their services."""
     def unpack(directory: str) -> None:
@@ -143,7 +149,7 @@ def cached(name, fill):
     with open(f"{folder}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(f"{folder}/complete"):
-            assert not os.environ.get("KEELSON_OFFLINE"), f"{name} was not downloaded: add it to runner/downloads.py"
+            assert not os.environ.get("KEELSON_OFFLINE"), f"{name} is missing: run `Tests/run download TIER`, or add it to downloads.py"
             print(f"lab: preparing {name}", file=sys.stderr, flush=True)
             shutil.rmtree(folder, ignore_errors=True)
             os.mkdir(folder)

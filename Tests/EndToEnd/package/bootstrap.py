@@ -17,7 +17,7 @@ def root(*further):
     folder is not to be changed."""
     build = runpy.run_path(str(PACKAGE / "build"))
     packages = ["systemd-sysv", *build["run_time_packages"](), *further]
-    mirror = lab.run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").stdout.split()[0]
+    mirror = supplies.mirror()
 
     def fill(folder):
         target = f"{folder}/root"
