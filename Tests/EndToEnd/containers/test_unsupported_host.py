@@ -1,5 +1,6 @@
 """On a host that cannot start containers, a pod's command runs on the host only if the user chose that."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -46,6 +47,18 @@ class UnsupportedHost(unittest.TestCase):
         self.check_pod_waits(hidden("runc", "crun"), "apt-get install runc")
         self.cluster.keelson("down")
         self.assertIn("Cluster ready", self.cluster.keelson("up").stdout)
+        self.wait_for("Succeeded")
+        self.assertFalse(os.path.exists(self.marker))
+
+    def test_up_is_enough_after_runc_is_installed(self):
+        with contextlib.ExitStack() as mounts:
+            for path in map(shutil.which, ("runc", "crun")):
+                lab.run("mount", "--bind", "/dev/null", path)
+                mounts.callback(lab.run, "umount", path)
+            self.check_pod_waits([], "apt-get install runc")
+        output = self.cluster.keelson("up").stdout
+        self.assertIn("Cluster ready", output)
+        self.assertNotRegex(output, "ContainersUnavailable|Services and DNS are disabled")
         self.wait_for("Succeeded")
         self.assertFalse(os.path.exists(self.marker))
 
