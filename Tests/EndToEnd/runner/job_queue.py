@@ -15,14 +15,16 @@ BUSY_SHARE_MAX = 0.8
 
 
 def next_job(pending: list[Job], running: list[Job], limit: int, has_spare_time: bool) -> Job | None:
-    """Returns the first pending job that can start now."""
-    if any(job.is_exclusive for job in running) or len(running) >= limit:
+    """Returns the first pending job that can start now. Only background jobs run beside an exclusive one."""
+    if len(running) >= limit:
         return None
     for job in pending:
-        count = sum(other.is_background == job.is_background for other in running)
-        if not job.is_exclusive and (count < CORES or has_spare_time and not job.is_background):
+        peers = [other for other in running if other.is_background == job.is_background]
+        if peers and any(each.is_exclusive for each in [job, *peers]):
+            continue
+        if len(peers) < CORES or has_spare_time and not job.is_background:
             return job
-    return pending[0] if pending and not running else None
+    return None
 
 
 def busy_seconds() -> float:
@@ -34,7 +36,8 @@ def busy_seconds() -> float:
 
 
 def run(jobs: list[Job], limit: int, run_job: Callable[[Job], None]) -> None:
-    pending = list(jobs)
+    # At the start, there are still background jobs to use the time that the exclusive ones leave.
+    pending = sorted(jobs, key=lambda job: not job.is_exclusive)
     running: dict[Future, Job] = {}
     sampled, busy = time.monotonic(), busy_seconds()
     with ThreadPoolExecutor(limit) as pool:

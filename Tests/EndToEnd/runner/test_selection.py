@@ -30,7 +30,9 @@ class Queue(unittest.TestCase):
                 else:
                     self.assertTrue(running, f"seed {seed}: the queue stalls")
                     running.remove(rng.choice(running))
-                self.assertLessEqual(len(running), 1 if any(each.is_exclusive for each in running) else limit)
+                self.assertLessEqual(len(running), limit)
+                foreground = [each.is_exclusive for each in running if not each.is_background]
+                self.assertTrue(foreground == [True] or not any(foreground), f"seed {seed}")
 
 
 class Changes(unittest.TestCase):
