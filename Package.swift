@@ -321,6 +321,7 @@ let table = [
     ], plugins: ["CommitPlugin"]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
+  Row("storemember", "Programs", .program, ["Linux", "StoreServer"]),
 
   Row(
     "Benchmark", "Bench", .shell,

@@ -18,11 +18,13 @@ import unittest
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
 KEELSON = os.path.abspath(os.environ.get("KEELSON", f"{ROOT}/.build/release/keelson"))
 ENVIRONMENT = {"PATH": os.environ["PATH"], "ETCDCTL_API": "3"}
+# A build of `storemember` that runs instead of `keelson store serve`.
+SANITIZED = os.environ.get("SANITIZED_MEMBER")
 # Below the range that outgoing connections take.
 PORTS = iter(random.sample(range(20000, 32000), 2000))
 
 for program, package in [("etcd", "etcd-server"), ("etcdctl", "etcd-client")]:
-    assert shutil.which(program), f"{program} is missing: apt-get install {package}"
+    assert shutil.which(program), f"{program} is missing (Debian package {package}): run `Tests/run download`"
 
 
 def free_url():
@@ -80,9 +82,13 @@ class Member:
                 "--initial-advertise-peer-urls", self.peer, "--initial-cluster", listed(cluster)]
 
     def start(self, cluster, *flags, log=None):
+        program = list(self.program)
+        if SANITIZED and program[:3] == [KEELSON, "store", "serve"]:
+            options = f"log_path={self.log_path}.sanitizer"
+            program[:3] = "env", f"ASAN_OPTIONS={options}", f"TSAN_OPTIONS={options}", f"{ROOT}/{SANITIZED}"
         with open(self.log_path, "a") as file:
             self.process = subprocess.Popen(
-                [*self.program, *self.identity(cluster), "--listen-peer-urls", self.peer,
+                [*program, *self.identity(cluster), "--listen-peer-urls", self.peer,
                  "--listen-client-urls", self.client, "--advertise-client-urls", self.client, *flags],
                 stdout=file, stderr=log or file, env=ENVIRONMENT)
 
@@ -168,6 +174,11 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="keelson-store-")
         self.addCleanup(shutil.rmtree, self.folder)
+        self.addCleanup(self.assert_no_sanitizer_report)
+
+    def assert_no_sanitizer_report(self):
+        for report in pathlib.Path(self.folder).glob("*.sanitizer.*"):
+            self.fail(report.read_text())
 
     def member(self, name, **options):
         member = Member(name, self.folder, **options)

@@ -1,0 +1,15 @@
+import Linux
+import StoreServer
+
+/// `keelson store serve` as a separate program, so that sanitized builds compile only the store.
+@main
+enum StoreMemberProgram {
+  static func main() throws {
+    Machine.speedUpChecksums()
+    let arguments = Array(CommandLine.arguments.dropFirst())
+    let configuration = try EtcdOptions.configuration(arguments, environment: [:])
+    // No supervisor probes this program, so any unused signal will do.
+    let signal = Signal(number: 23)
+    Machine.exit(StoreProcess.run(configuration, arguments: arguments, livenessSignal: signal))
+  }
+}
