@@ -26,7 +26,7 @@ class ScriptCase(unittest.TestCase):
     def run_script(self, script: Path, *arguments: str, checks: int | None = None, python: str = sys.executable,
                    timeout: int = 120) -> str:
         """Returns the script's output, which must have `checks` lines that start with `ok`."""
-        output = lab.run(python, "-B", str(script), *arguments, timeout=timeout).stdout
+        output = lab.run(python, str(script), *arguments, timeout=timeout).stdout
         print(output)
         if checks is not None:
             self.assertEqual(sum(line.startswith("ok ") for line in output.splitlines()), checks, output)
@@ -36,6 +36,6 @@ class ScriptCase(unittest.TestCase):
 def main() -> int:
     """Runs the tests of the main module in new namespaces."""
     # keelson reads these variables as flags.
-    for name in [name for name in os.environ if name.startswith("KEELSON_")]:
+    for name in [name for name in os.environ if name.startswith("KEELSON_") and name != "KEELSON_OFFLINE"]:
         del os.environ[name]
     return isolation.run(lambda: int(not unittest.main(exit=False).result.wasSuccessful()))

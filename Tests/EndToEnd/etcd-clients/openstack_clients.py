@@ -16,7 +16,6 @@ def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
 
-@lab.slow(20)
 class Etcd3gw(ThreeMembers):
     def setUp(self):
         super().setUp()

@@ -26,10 +26,10 @@ MINUTES = 10
 KILLS_A_MINUTE = PODS * 5 // 100
 
 
-def objects(number, tally):
+def objects(number, tally, names):
     """Returns one service's Deployment and Service. It calls three others, and three call it."""
-    name = NAMES[number]
-    callees = [NAMES[(number + step) % len(NAMES)] for step in (1, 17, 59)]
+    name = names[number]
+    callees = [names[(number + step) % len(names)] for step in (1, 17, 59)]
     container = lab.container(
         script=None, command=["/tally/service", "$(POD)", name, *callees],
         env=[{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
@@ -57,15 +57,14 @@ def processes():
     return found
 
 
-@lab.slow(700)
 class Survival(lab.Case):
-    def wait_until_whole(self):
+    def wait_until_whole(self, pods=PODS):
         def ready():
             deployments = self.get("", "deployments")["items"]
             return sum(each["status"].get("readyReplicas", 0) for each in deployments)
 
-        lab.until(lambda: ready() == len(processes()) == PODS,
-                  lambda: f"{PODS} pods, of which {ready()} are ready", seconds=600)
+        lab.until(lambda: ready() == len(processes()) == pods,
+                  lambda: f"{pods} pods, of which {ready()} are ready", seconds=600)
 
     def kill_pods(self):
         chance, start = random.Random(21), time.monotonic()
@@ -79,16 +78,26 @@ class Survival(lab.Case):
             # This is the pace of the kills, and waits for nothing.
             time.sleep(max(0, start + turn * 60 / KILLS_A_MINUTE - time.monotonic()))
 
-    def test_calls_succeed_while_pods_are_killed(self):
-        tally = Path(lab.SCRATCH, "tally")
+    def deploy(self, names):
+        tally = Path(lab.SCRATCH, f"tally-{len(names)}")
         tally.mkdir()
         (tally / "calls").touch()
         lab.need("musl-gcc", "musl-tools")
         lab.run("musl-gcc", "-static", f"{HERE}/service.c", "-o", f"{tally}/service")
-        for number in range(len(NAMES)):
-            self.create(*objects(number, tally))
-        self.wait_until_whole()
+        for number in range(len(names)):
+            self.create(*objects(number, tally, names))
+        self.wait_until_whole(2 * len(names))
+        return tally
 
+    def test_five_services_reach_each_other(self):
+        names = NAMES[:5]
+        calls = self.deploy(names) / "calls"
+        lab.until(lambda: {f"{name} ok" for name in names} <= set(calls.read_text().splitlines()), calls.read_text)
+        self.assertNotIn("wrong-service", calls.read_text())
+
+    @lab.slow(700)
+    def test_calls_succeed_while_pods_are_killed(self):
+        tally = self.deploy(NAMES)
         with open(tally / "calls") as lines:
             lines.seek(0, os.SEEK_END)
             self.kill_pods()
@@ -110,4 +119,4 @@ def cluster():
 
 
 if __name__ == "__main__":
-    sys.exit(lab.main(["survival"], str(HERE), cluster))
+    sys.exit(lab.main([f"survival.{name}" for name in sys.argv[1:]] or ["survival"], str(HERE), cluster))

@@ -19,10 +19,10 @@ class Libraries(script_case.ScriptCase):
         self.run_script(HERE / "kubernetes_client.py", self.cluster, "first", checks=6, python=PYTHON)
         self.run_script(HERE / "lightkube_client.py", self.cluster, "second", checks=5, python=PYTHON)
 
-    @lab.slow(90)
+    @lab.slow(40)
     def test_they_list_and_watch_every_kind_and_read_logs(self) -> None:
         libraries = ["kubernetes", "kubernetes_asyncio", "lightkube", "pykube", "kr8s"]
-        for version, directory in OLDER.items():
+        for version, directory in pypi.older_kubernetes_clients().items():
             # The script reports the name of the directory as the version.
             Path(self.scratch, version).symlink_to(directory)
             libraries.append(f"kubernetes:{self.scratch}/{version}")
@@ -48,5 +48,4 @@ class Watchers(script_case.ScriptCase):
 
 if __name__ == "__main__":
     PYTHON: str = pypi.kubernetes_clients()
-    OLDER: dict[str, str] = pypi.older_kubernetes_clients()
     sys.exit(script_case.main())
