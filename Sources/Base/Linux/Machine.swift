@@ -102,16 +102,16 @@ public enum Machine {
   /// the heap: a mapping costs some 0.25 us for each page that is touched, which writes of 100 kB
   /// at a time would feel.
   public static func boundHeap() {
-    let isDone = clinux_heap_bound(1 << 20, 2)
-    precondition(isDone == 1, "glibc refuses no size below 32 MiB and no number of heaps")
+    // Other allocators, such as AddressSanitizer's, refuse these settings and work without them.
+    _ = clinux_heap_bound(1 << 20, 2)
   }
 
   /// Uses freed blocks below `blockBytes` again, and lets `freeBytes` stay at the end of the heap.
   /// glibc gives all above 128 KiB back, so a process that fills and frees larger buffers all the
   /// time would get new pages for each.
   public static func keepHeap(blockBytes: Int32, freeBytes: Int32) {
-    let isDone = clinux_heap_keep(blockBytes, freeBytes)
-    precondition(isDone == 1, "glibc refuses no such size")
+    // As in `boundHeap`, a refusal is harmless.
+    _ = clinux_heap_keep(blockBytes, freeBytes)
   }
 
   /// The processor's own instruction for CRC-32C; nil where it has none.
