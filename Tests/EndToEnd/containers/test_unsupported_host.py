@@ -33,11 +33,11 @@ class UnsupportedHost(unittest.TestCase):
             return lab.run("kubectl", "describe", "pod/app", env=self.cluster.environment).stdout
         lab.until(lambda: text in description(), description)
 
-    def check_pod_waits(self, prefix, fix):
+    def check_pod_waits(self, prefix, fix, pod_message=None):
         done = self.start(prefix)
         self.assertNotIn("Cluster ready", done.stdout)
         self.assertIn(fix, done.stderr)
-        self.wait_for(fix)
+        self.wait_for(pod_message or fix)
         self.assertFalse(os.path.exists(self.marker))
         status = self.cluster.keelson("status", check=False)
         self.assertEqual(status.returncode, 1, status.stdout)
@@ -67,6 +67,12 @@ class UnsupportedHost(unittest.TestCase):
 
     def test_without_cap_sys_admin(self):
         self.check_pod_waits(["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"], "--privileged")
+        again = self.cluster.keelson("up", check=False)
+        self.assertEqual(again.returncode, 1)
+        self.assertRegex(again.stderr, "(?s)without the capability CAP_SYS_ADMIN.*keelson down")
+
+    def test_with_read_only_kernel_settings(self):
+        self.check_pod_waits(after("mount --bind -o ro /proc/sys /proc/sys"), "mount /proc/sys read-write", "Read-only")
 
     def test_without_cgroups(self):
         self.check_pod_waits(after("umount --lazy /sys/fs/cgroup"), "mount -t cgroup2")

@@ -49,6 +49,7 @@ struct ClusterStart {
       complain("Warning: every image pull will fail: \(problem)")
     }
     let earlier = try ClusterPlan.read(folder)
+    if let earlier { try checkSupervisorCapabilities(earlier) }
     let plan = try ClusterPlanning(folder: folder, options: options, steps: steps).plan(
       from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
@@ -125,6 +126,18 @@ struct ClusterStart {
     } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
+  }
+
+  /// Components inherit the supervisor's capabilities, so restarting only them would not help.
+  private func checkSupervisorCapabilities(_ plan: ClusterPlan) throws {
+    guard !options.isStoreOnly, plan.roles.contains(.node),
+      options.runtime ?? plan.nodeSettings.runtime == .containers,
+      let supervisor = try ClusterProcesses(folder: folder).supervisor(),
+      let name = OCIRuntime.capability(missingFrom: supervisor.pid)
+    else { return }
+    throw CommandError(
+      "the cluster is running without the capability \(name), which containers require",
+      advice: "run 'keelson down', then 'keelson up'")
   }
 
   private func checkAPIAddress(_ plan: ClusterPlan) async throws {

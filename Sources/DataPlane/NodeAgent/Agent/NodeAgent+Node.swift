@@ -15,7 +15,7 @@ extension NodeAgent {
       var facts = try HostFacts.read(folder: configuration.folder)
       do throws(HostFailure) {
         let runtime = try supplier.runtime().get()
-        if cni == nil { _ = try NFTable.program() }
+        if cni == nil { try PodNetworkRequirements.check() }
         if configuration.runtime == .containers { facts.runtimeVersion = runtime.version }
       } catch {
         isolation.containersLack = error.message

@@ -71,7 +71,8 @@ public struct NodeDirectory: Sendable {
   /// Returns the reason why containers cannot run from this directory, or nil if they can.
   public func obstacleToContainers() -> HostFailure? {
     do throws(HostFailure) {
-      _ = try (OCIRuntime.find(nodeFolder: path).get(), NFTable.program())
+      _ = try OCIRuntime.find(nodeFolder: path).get()
+      try PodNetworkRequirements.check()
       return nil
     } catch {
       return error

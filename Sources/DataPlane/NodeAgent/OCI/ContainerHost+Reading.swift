@@ -27,9 +27,14 @@ extension ContainerHost {
     enforcesSELinux: hasSELinux && word(after: "", in: "/sys/fs/selinux/enforce") != "0")
   static let hasSELinux = Files.exists("/sys/fs/selinux/enforce")
 
-  /// The capabilities that the calling process has in effect, and never changes.
-  static let ownCapabilities = Capabilities(
-    rawValue: UInt64(word(after: "CapEff:", in: "/proc/self/status"), radix: 16) ?? 0)
+  /// The effective capabilities of this process, which never change.
+  static let ownCapabilities = capabilities(ofProcess: "self") ?? Capabilities(rawValue: 0)
+
+  /// The effective capabilities of a process in /proc, or nil if it has exited.
+  static func capabilities(ofProcess name: String) -> Capabilities? {
+    UInt64(word(after: "CapEff:", in: "/proc/\(name)/status"), radix: 16)
+      .map(Capabilities.init(rawValue:))
+  }
 
   /// The first word behind the name, in the first line that begins with it.
   private static func word(after name: String, in path: String) -> Substring {

@@ -11,6 +11,8 @@ public struct OCIRuntime: Sendable {
   /// The magic number of overlayfs in statfs(2).
   private static let overlayFileSystem: UInt64 = 0x794c_7630
 
+  private static let requiredCapabilities = ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"]
+
   /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
   private static let searchPath = ProgramRun.searchPath + ":/usr/local/nvidia/toolkit"
 
@@ -32,6 +34,14 @@ public struct OCIRuntime: Sendable {
     Process.find(program, path: searchPath) != nil
   }
 
+  /// A capability that containers require, and that this process has but process `pid` lacks.
+  public static func capability(missingFrom pid: Int32) -> String? {
+    guard let other = ContainerHost.capabilities(ofProcess: "\(pid)") else { return nil }
+    return requiredCapabilities.first {
+      ContainerHost.ownCapabilities.holds($0) && !other.holds($0)
+    }
+  }
+
   /// The absolute path of a runtime's program.
   static func path(of program: String) throws(HostFailure) -> String {
     guard let path = Process.find(program, path: searchPath) else {
@@ -50,8 +60,7 @@ public struct OCIRuntime: Sendable {
         "runc does not support paths that contain a comma: "
           + "use a directory other than \(nodeFolder)")
     }
-    for name in ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"] where !ContainerHost.ownCapabilities.holds(name)
-    {
+    for name in requiredCapabilities where !ContainerHost.ownCapabilities.holds(name) {
       throw HostFailure(
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")
@@ -92,7 +101,8 @@ public struct OCIRuntime: Sendable {
     guard space.fileSystem != overlayFileSystem else {
       throw HostFailure(
         "\(nodeFolder) is on overlayfs, which cannot store container root file systems: "
-          + "use --dir to choose a directory on another file system, such as a Docker volume")
+          + "run 'keelson down', and use --dir to choose a directory on another file system, "
+          + "such as a Docker volume")
     }
   }
 
@@ -121,7 +131,8 @@ public struct OCIRuntime: Sendable {
       index > 0, index + 1 < words.count
     else {
       throw HostFailure(
-        "\(path) --version did not print a version: check that the program is an OCI runtime")
+        "\(path) --version did not print a version: run it to see its error, "
+          + "and check that the program is an OCI runtime")
     }
     return "\(words[0].lowercased())://\(words[index + 1].prefix { $0 != "+" })"
   }

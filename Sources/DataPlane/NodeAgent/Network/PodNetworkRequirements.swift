@@ -1,0 +1,18 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// What the built-in pod network requires of the host.
+enum PodNetworkRequirements {
+  /// Throws the first requirement that is not met, with its fix. It changes nothing.
+  static func check() throws(HostFailure) {
+    _ = try NFTable.program()
+    do throws(Errno) {
+      _ = try Files.open("/proc/sys/net/ipv4/ip_forward", .write)
+    } catch {
+      throw HostFailure(
+        "cannot write to /proc/sys/net (\(error)): mount /proc/sys read-write; "
+          + "if Keelson runs in a container, start that with --privileged")
+    }
+  }
+}
