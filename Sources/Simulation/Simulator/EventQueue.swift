@@ -1,35 +1,40 @@
 import Base
 
-/// What happens when, in one total order: by time, then by when it was planned.
-struct EventQueue<Happening> {
-  private struct Planned: Comparable {
+/// The pending events of a simulation, ordered by time and then by insertion.
+struct EventQueue<Event> {
+  /// The heap copies its elements often, and events are large, so it holds only their slots.
+  private struct Entry: Comparable {
     let at: Instant
     let order: UInt64
-    let happening: Happening
+    let slot: Int
 
-    static func == (left: Planned, right: Planned) -> Bool { left.order == right.order }
-    static func < (left: Planned, right: Planned) -> Bool {
+    static func < (left: Entry, right: Entry) -> Bool {
       (left.at, left.order) < (right.at, right.order)
     }
   }
 
   private(set) var now = Instant(nanoseconds: 0)
-  private var heap = Heap<Planned>()
-  private var planned: UInt64 = 0
+  private var heap = Heap<Entry>()
+  private var slots: [Event?] = []
+  private var freeSlots: [Int] = []
+  private var insertionCount: UInt64 = 0
 
-  mutating func plan(_ happening: Happening, after delay: Duration) {
-    plan(happening, at: now + delay)
+  mutating func plan(_ event: Event, after delay: Duration) {
+    plan(event, at: now + delay)
   }
 
-  mutating func plan(_ happening: Happening, at instant: Instant) {
-    planned += 1
-    heap.insert(Planned(at: max(instant, now), order: planned, happening: happening))
+  mutating func plan(_ event: Event, at instant: Instant) {
+    let slot = freeSlots.popLast() ?? slots.count
+    if slot == slots.count { slots.append(event) } else { slots[slot] = event }
+    insertionCount += 1
+    heap.insert(Entry(at: max(instant, now), order: insertionCount, slot: slot))
   }
 
-  /// The next happening, and its time is now.
-  mutating func next() -> Happening? {
+  /// Removes the first event, and advances `now` to its time.
+  mutating func next() -> Event? {
     guard let first = heap.popFirst() else { return nil }
     now = first.at
-    return first.happening
+    freeSlots.append(first.slot)
+    return slots[first.slot].take()
   }
 }
