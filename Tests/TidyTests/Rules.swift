@@ -61,6 +61,7 @@ enum Rules {
 
   static func imported(_ file: SourceFile) -> [(line: Int, module: String)] {
     file.code.enumerated().compactMap { number, line in
+      guard line.includes("import ") else { return nil }
       let words = line.split(separator: " ")
       guard let keyword = words.firstIndex(of: "import"), keyword <= 2, words.count > keyword + 1
       else { return nil }
@@ -94,8 +95,10 @@ enum Rules {
     }
     if target != "EventLoop" { banned.append(("DispatchQueue", "EventLoop.offload")) }
     if target != "CommandKit" { banned.append((" print(", "Logger")) }
+    let code = " " + file.code.joined(separator: "\n ")
+    banned.removeAll { !code.includes($0.0) }
     return file.code.enumerated().flatMap { number, line in
-      banned.filter { (" " + line).contains($0.0) && isCall($0.0, in: " " + line) }.map {
+      banned.filter { (" " + line).includes($0.0) && isCall($0.0, in: " " + line) }.map {
         Violation(path: file.path, line: number + 1, rule: "\($0.0): \($0.1)")
       }
     }
@@ -110,9 +113,8 @@ enum Rules {
     let banned =
       [#".replacing(""#, #".hasPrefix("/")"#]
       + ["/", ".", ":", ",", "=", " ", #"\n"#].map { "split(separator: \"\($0)\"" }
-    return file.lines.enumerated().filter { $0.element.utf8.contains(UInt8(ascii: "\"")) }.flatMap {
-      number, line in
-      banned.filter { line.contains($0) }.map {
+    return file.lines.enumerated().filter { $0.element.includes("\"") }.flatMap { number, line in
+      banned.filter(line.includes).map {
         Violation(path: file.path, line: number + 1, rule: "\($0): use the form with bytes")
       }
     }
@@ -136,7 +138,8 @@ enum Rules {
     ]
     var found: [Violation] = []
     var usesUnsafe = false
-    for (number, line) in file.code.enumerated() {
+    for (number, line) in file.code.enumerated()
+    where line.includes("unsafe") || line.includes("@unchecked") {
       let words = line.split { !$0.isLetter && !$0.isNumber && $0 != "_" && $0 != "@" }
       if words.contains("unsafe") {
         usesUnsafe = true
@@ -190,7 +193,7 @@ enum Rules {
   static func functions(_ file: SourceFile) -> [(name: String, line: Int, count: Int)] {
     let code = file.code
     var found: [(String, Int, Int)] = []
-    for (number, line) in code.enumerated() {
+    for (number, line) in code.enumerated() where line.includes("func") || line.includes("init") {
       let words = line.split(separator: " ").map(String.init)
       let isFunction = words.contains("func")
       let isInitialiser =
@@ -237,7 +240,7 @@ enum Rules {
   /// A note of unfinished work names who and which issue: `TODO(name, #12)`.
   static func notes(_ file: SourceFile) -> [Violation] {
     file.lines.enumerated().compactMap { number, line in
-      for word in ["TODO", "FIXME", "XXX"] {
+      for word in ["TODO", "FIXME", "XXX"] where line.includes(word) {
         guard let range = line.range(of: word) else { continue }
         let rest = line[range.upperBound...]
         if rest.range(of: #"^\(\w+, #\d+\)"#, options: .regularExpression) == nil {
@@ -260,7 +263,7 @@ enum Rules {
   static func wording(_ file: SourceFile) -> [Violation] {
     file.lines.enumerated().flatMap { number, line -> [Violation] in
       let isPage = file.path.hasSuffix(".md")
-      guard isPage || (line.contains("\"") && !file.isGenerated) else { return [] }
+      guard isPage || (line.includes("\"") && !file.isGenerated) else { return [] }
       // The code in an interpolation is not part of the message.
       let prose = line.replacingOccurrences(
         of: #"\\\(([^()]|\([^()]*\))*\)"#, with: "", options: .regularExpression)
@@ -268,7 +271,7 @@ enum Rules {
       let text = stride(from: isPage ? 0 : 1, to: parts.count, by: 2).map { parts[$0] }
         .joined(separator: "|").lowercased()
       return retiredWords.filter { word, _ in
-        text.contains(" " + word)
+        text.includes(" " + word)
           && text.range(of: #" \#(word)s?\b"#, options: .regularExpression) != nil
       }.map { Violation(path: file.path, line: number + 1, rule: "\($0.key): write \($0.value)") }
     }

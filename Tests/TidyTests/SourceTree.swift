@@ -5,10 +5,13 @@ struct SourceFile {
   /// Relative to the package's root.
   let path: String
   let lines: [String]
+  /// The lines without comments and the contents of string literals.
+  let code: [String]
 
   init(path: String, text: String) {
     self.path = path
     lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+    code = Self.code(in: lines)
   }
 
   var isTest: Bool { path.hasPrefix("Tests/") }
@@ -21,11 +24,10 @@ struct SourceFile {
     return String(parts[2])
   }
 
-  /// The lines without comments and string literals' contents, so that prose breaks no rule.
-  var code: [String] {
+  private static func code(in lines: [String]) -> [String] {
     var insideMultiline = false
     return lines.map { line in
-      if line.contains("\"\"\"") {
+      if line.includes("\"\"\"") {
         if line.components(separatedBy: "\"\"\"").count % 2 == 0 { insideMultiline.toggle() }
         return ""
       }
@@ -34,6 +36,7 @@ struct SourceFile {
   }
 
   private static func stripped(_ line: String) -> String {
+    guard line.includes("\"") || line.includes("//") else { return line }
     var kept = ""
     var insideString = false
     var previous: Character = " "
@@ -53,6 +56,11 @@ struct SourceFile {
     }
     return kept
   }
+}
+
+extension String {
+  /// Searches for the bytes of `text`. `contains` is too slow for every line of the package.
+  func includes(_ text: String) -> Bool { strstr(self, text) != nil }
 }
 
 /// A row of the manifest's table.
