@@ -597,9 +597,10 @@ let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { na
   .testTarget(
     name: name, dependencies: imports(of: name).map { .target(name: $0) },
     path: name == "ConformanceTests" ? "Tests/EndToEnd/\(name)" : "Tests/\(name)",
-    // Optimizing the tests themselves would take longer than running them.
+    // Optimizing the tests would take longer than running them. Without optimization, the compiler
+    // would emit each module in a second process, which expands every macro again.
     swiftSettings: common + [
-      .unsafeFlags(["-Onone"], .when(configuration: .release))
+      .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
     ])
 }
 
