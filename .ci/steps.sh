@@ -57,7 +57,7 @@ finish() {
     lines=$((80 / ${#failed_logs[@]}))
     echo "== failed: $name (${failed_logs[$name]})"
     # A compiler continues with other files after an error.
-    grep -aE -m "$lines" '^\S+\.swift:[0-9:]+ error:' "${failed_logs[$name]}" ||
+    grep -aE -m "$lines" '^\S.*\.swift:[0-9:]+ error:' "${failed_logs[$name]}" ||
       tail -n "$lines" "${failed_logs[$name]}"
   done
   exit "$((${#failed_logs[@]} > 0))"

@@ -2,6 +2,7 @@
 
 import itertools
 import subprocess
+import sys
 from pathlib import Path
 
 import selection
@@ -21,6 +22,8 @@ def changed_paths(repository: Path, base: str | None) -> list[str]:
             raise DiscoveryError(f"cannot compare with {base}: {done.stderr.strip()}")
         return [path for path in done.stdout.split("\0") if path]
 
+    if not (base or git("rev-parse", "--git-dir")):
+        print(f"Warning: git cannot read the history of {repository}, so no slow test is added", file=sys.stderr)
     names = "--name-only", "--no-renames", "-z"
     paths = git("diff", *names, "--merge-base", base or "@{upstream}", "--", is_required=bool(base))
     if not (paths or base):

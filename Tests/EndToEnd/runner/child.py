@@ -10,6 +10,7 @@ import json
 import os
 import runpy
 import sys
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -34,6 +35,14 @@ class Result(unittest.TextTestResult):
         now = time.monotonic()
         emit(name=name, seconds=now - self.previous, failure=failure)
         self.previous = now
+
+    def startTest(self, test: unittest.TestCase) -> None:
+        super().startTest(test)
+        # Otherwise, an exception in another thread is only printed.
+        threading.excepthook = lambda error: self.addError(test, error[:3])
+
+    def addExpectedFailure(self, test: unittest.TestCase, err: tuple) -> None:
+        self.addFailure(test, err)
 
     def stopTest(self, test: unittest.TestCase) -> None:
         super().stopTest(test)

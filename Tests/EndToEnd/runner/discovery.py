@@ -1,6 +1,7 @@
 """Finds the suites and their tests."""
 
 import ast
+import dataclasses
 import json
 import os
 import subprocess
@@ -55,8 +56,11 @@ def written_tests(file: Path) -> set[str]:
         raise DiscoveryError(f"{file}:{error.lineno}: {error.msg}") from None
     if names := names_of_tests(module.body):
         raise DiscoveryError(f"{file}: {names[0]} would never run; make it a method of a unittest.TestCase")
-    return {f"{file}:{case.name}.{name}" for case in ast.walk(module) if isinstance(case, ast.ClassDef)
-            for name in names_of_tests(ast.walk(case))}
+    methods = Counter(f"{file}:{case.name}.{name}" for case in ast.walk(module) if isinstance(case, ast.ClassDef)
+                      for name in names_of_tests(ast.walk(case)))
+    if repeated := [name for name, count in methods.items() if count > 1]:
+        raise DiscoveryError(f"{repeated[0]} is defined twice, so the first would never run")
+    return set(methods)
 
 
 def names_of_tests(nodes: Iterable[ast.AST]) -> list[str]:
@@ -66,6 +70,9 @@ def names_of_tests(nodes: Iterable[ast.AST]) -> list[str]:
 
 def python_tests(root: Path, settings: dict[str, dict], imports: Sequence[str] = (), area: str = "") -> list[Test]:
     """Returns the tests below `root`, or only those in its subdirectory `area`."""
+    for name, values in settings.items():
+        if unknown := values.keys() - {each.name for each in dataclasses.fields(Suite)}:
+            raise DiscoveryError(f"suites.toml: {name} has the unknown key {min(unknown)}")
     settings = {name: value for name, value in settings.items()
                 if name.startswith(area) and not value.keys() & {"swift", "commands"}}
     written = {file: written_tests(file) for file in (root / area).rglob("*.py")}

@@ -86,4 +86,7 @@ def for_benchmarks() -> None:
 
 
 if __name__ == "__main__":
-    {"main": for_main, "ci": for_ci, "whole": for_whole, "benchmarks": for_benchmarks}[sys.argv[1]]()
+    try:
+        {"main": for_main, "ci": for_ci, "whole": for_whole, "benchmarks": for_benchmarks}[sys.argv[1]]()
+    except subprocess.CalledProcessError as error:
+        sys.exit(f"error: {' '.join(map(str, error.cmd))} failed; after you fix the cause, finished downloads are reused")

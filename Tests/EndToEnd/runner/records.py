@@ -19,7 +19,8 @@ def longest_first(jobs: list[Job]) -> list[Job]:
 
 
 def save_durations(jobs: list[Job]) -> None:
-    durations = {job.name: round(job.seconds) for job in jobs if job.seconds >= RECORDED_SECONDS_MIN}
+    merged = json.loads(DURATIONS.read_text()) | {job.name: round(job.seconds) for job in jobs}
+    durations = {name: seconds for name, seconds in merged.items() if seconds >= RECORDED_SECONDS_MIN}
     DURATIONS.write_text(json.dumps(durations, indent=0, sort_keys=True) + "\n")
 
 
@@ -35,7 +36,7 @@ def digest(paths: Iterable[Path], settings: object) -> str:
 
 
 class Passes:
-    """A file that lists the tests of the jobs that passed, including their cleanup."""
+    """A file of results. A test has passed if its latest job did, including the job's cleanup."""
 
     def __init__(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -43,11 +44,11 @@ class Passes:
         self.path = path
 
     def remaining(self, tests: list[Test]) -> list[Test]:
-        # The quotes distinguish a truncated line from a shorter name.
-        lines = set(self.path.read_text().splitlines())
-        return [test for test in tests if json.dumps(test.name) not in lines]
+        # The result is last, so that a truncated line is no pass.
+        latest = dict(line.rpartition(" ")[::2] for line in self.path.read_text().splitlines())
+        return [test for test in tests if latest.get(json.dumps(test.name)) != "ok"]
 
     def add(self, job: Job) -> None:
-        if job.has_passed:
-            with self.path.open("a") as file:
-                file.write("".join(f"{json.dumps(test.name)}\n" for test in job.tests))
+        result = "ok" if job.has_passed else "failed"
+        with self.path.open("a") as file:
+            file.write("".join(f"{json.dumps(test.name)} {result}\n" for test in job.tests))

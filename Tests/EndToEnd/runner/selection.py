@@ -21,7 +21,7 @@ def name_part(root: Path, argument: str) -> str:
 def matching(tests: list[Test], filters: Sequence[str]) -> list[Test]:
     for part in filters:
         if not any(part in test.name for test in tests):
-            raise DiscoveryError(f"no test matches {part!r}; --list shows the names and tiers")
+            raise DiscoveryError(f"no test matches {part!r} in the selected tiers; --list shows the names and tiers")
     return [test for test in tests if not filters or any(part in test.name for part in filters)]
 
 

@@ -21,7 +21,7 @@ class Runner(unittest.TestCase):
         (self.root / "area").mkdir()
 
     def discover(self, body, footer="", file="test_new.py", **settings):
-        header = "import atexit, os, signal, unittest, lab\nclass Case(unittest.TestCase):\n"
+        header = "import atexit, os, signal, threading, unittest, lab\nclass Case(unittest.TestCase):\n"
         (self.root / "area" / file).write_text(f"{header}{textwrap.indent(body, '    ')}\n{footer}\n")
         return discovery.python_tests(self.root, settings)
 
@@ -38,6 +38,12 @@ class Runner(unittest.TestCase):
                                      "def test_b(self): self.skipTest('no tool')")
         self.assertIn("AssertionError: inner", first.failure)
         self.assertIn("a skipped test counts as failed: no tool", second.failure)
+
+    def test_expected_failures_and_those_in_threads_are_failures(self):
+        first, second = self.results("@unittest.expectedFailure\ndef test_a(self): self.fail('expected')\n"
+                                     "def test_b(self): t = threading.Thread(target=lambda: 1 / 0); t.start(); t.join()")
+        self.assertIn("AssertionError: expected", first.failure)
+        self.assertIn("ZeroDivisionError", second.failure)
 
     def test_a_failed_class_setup_is_reported(self):
         results = self.results("@classmethod\ndef setUpClass(cls): 1 / 0\ndef test_a(self): pass")
@@ -64,6 +70,8 @@ class Runner(unittest.TestCase):
             self.discover("def test_a(self): pass\ndef test_b(self): pass", footer="del Case.test_b")
         with self.assertRaisesRegex(discovery.DiscoveryError, "test_new.py has no test"):
             self.discover("pass")
+        with self.assertRaisesRegex(discovery.DiscoveryError, "Case.test_a is defined twice"):
+            self.discover("def test_a(self): 1 / 0\ndef test_a(self): pass")
 
     def test_a_test_function_outside_a_class_is_an_error(self):
         with self.assertRaisesRegex(discovery.DiscoveryError, "test_b would never run"):
@@ -101,6 +109,8 @@ class Runner(unittest.TestCase):
             selection.matching(self.discover("def test_a(self): pass"), ["test_a", "typo"])
         with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
             self.discover("def test_a(self): pass", area={"main": ["typo"]})
+        with self.assertRaisesRegex(discovery.DiscoveryError, "area has the unknown key typo"):
+            self.discover("def test_a(self): pass", area={"typo": []})
 
     def test_an_exclusive_test_needs_a_reason(self):
         for exclusive in ["test_a"], {"test_a": ""}:
@@ -117,7 +127,7 @@ class Runner(unittest.TestCase):
 
     def test_only_a_job_that_passed_with_its_cleanup_is_skipped_on_resume(self):
         passes = records.Passes(self.root / "passes")
-        for body, remaining in ("self.fail()", 1), ("atexit.register(os._exit, 3)", 1), ("os._exit(0)", 1), ("pass", 0):
+        for body, remaining in ("self.fail()", 1), ("atexit.register(os._exit, 3)", 1), ("os._exit(0)", 1), ("pass", 0), ("1 / 0", 1):
             job = execution.Job(self.discover(f"def test_a(self): {body}"), self.root / "log", 60)
             list(job.results())
             passes.add(job)

@@ -47,7 +47,7 @@ struct Program: Sendable {
   static func locate(_ name: String, package: String) -> Result<Program, MissingProgram> {
     let path = (Machine.environmentValue("PATH") ?? "/usr/bin:/bin") + ":/usr/sbin:/sbin"
     guard let file = Process.find(name, path: path) else {
-      return .failure(MissingProgram(name: name, fix: "apt-get install \(package)"))
+      return .failure(MissingProgram(name: "\(name) (\(package))", fix: "Tests/run download"))
     }
     return .success(Program(path: file))
   }
