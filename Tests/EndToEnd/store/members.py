@@ -85,7 +85,9 @@ class Member:
         program = list(self.program)
         if SANITIZED and program[:3] == [KEELSON, "store", "serve"]:
             options = f"log_path={self.log_path}.sanitizer"
-            program[:3] = "env", f"ASAN_OPTIONS={options}", f"TSAN_OPTIONS={options}", f"{ROOT}/{SANITIZED}"
+            # AddressSanitizer would report Swift's crash handler instead of the crash.
+            program[:3] = ["env", "SWIFT_BACKTRACE=enable=no", f"ASAN_OPTIONS=detect_leaks=0:{options}",
+                           f"TSAN_OPTIONS={options}", f"{ROOT}/{SANITIZED}"]
         with open(self.log_path, "a") as file:
             self.process = subprocess.Popen(
                 [*program, *self.identity(cluster), "--listen-peer-urls", self.peer,
