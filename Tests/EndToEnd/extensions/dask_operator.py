@@ -75,7 +75,7 @@ def start_peer(number):
     path.write_text(yaml.safe_dump(config))
     with open(scratch / f"peer-{number}.log", "w") as log:
         return subprocess.Popen(
-            [sys.executable, "-B", "-m", "kopf", "run", "--all-namespaces", "--peering", "default",
+            [sys.executable, "-m", "kopf", "run", "--all-namespaces", "--peering", "default",
              "--priority", str(100 - number), str(HERE / "dask_witness.py")],
             env={**os.environ, "KUBECONFIG": str(path), "POD_ID": f"peer-{number}",
                  "HANDLER_LOG": str(scratch / f"handlers-{number}")},

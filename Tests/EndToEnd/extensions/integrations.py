@@ -30,7 +30,7 @@ class Operator(script_case.ScriptCase):
         bundles = Path(self.scratch, "bundles")
         bundles.mkdir()
         arguments = [self.cluster, str(bundles), "--kubectl", KUBECTL]
-        empty = lab.run(python, "-B", HERE / "bundles.py", *arguments, check=False)
+        empty = lab.run(python, HERE / "bundles.py", *arguments, check=False)
         self.assertEqual(empty.returncode, 1)
         self.assertIn("has a CustomResourceDefinition", empty.stdout + empty.stderr)
 
