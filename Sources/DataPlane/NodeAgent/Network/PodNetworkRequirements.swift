@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// What the built-in pod network requires of the host.
+/// The host requirements of the built-in pod network.
 enum PodNetworkRequirements {
   /// Throws the first requirement that is not met, with its fix. It changes nothing.
   static func check() throws(HostFailure) {
