@@ -20,6 +20,7 @@ from test_renewal import Load
 
 OLD = os.environ.get("OLD_KEELSON")
 FIRST_RELEASE = os.environ.get("OLD_RELEASE") == "b4999a5"
+LACKS_USERS = os.environ.get("OLD_RELEASE") in ("b4999a5", "6325264e")
 
 
 class InPlace(unittest.TestCase):
@@ -169,7 +170,7 @@ class InPlace(unittest.TestCase):
         self.keelson("upgrade", "apply")
         self.keelson("store", "role", "add", "readers")
         self.keelson("upgrade", "rollback")
-        self.assertEqual(self.programs()["members"], {self.program if OLD else f"{self.cluster.folder}/previous/keelson"})
+        self.assertEqual(self.programs()["members"], {self.program if LACKS_USERS else f"{self.cluster.folder}/previous/keelson"})
 
     @lab.slow(20)
     def test_no_write_times_out_while_members_are_replaced(self):
