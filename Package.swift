@@ -531,12 +531,6 @@ let testable = [
 /// A release has Swift's libraries in it. With `KEELSON_STATIC=1` it has those of the host too.
 let linkage = Context.environment["KEELSON_STATIC"] == "1" ? "-static-executable" : "-static-stdlib"
 
-/// Redirects reference counting to `CLinux/ReferenceCounts.c`.
-let countingWrappers = [
-  "retain", "release", "retain_n", "release_n", "bridgeObjectRetain", "bridgeObjectRelease",
-]
-.flatMap { ["-Xlinker", "--wrap=swift_\($0)"] }
-
 // MARK: - Targets
 
 @MainActor func imports(of name: String) -> [String] {
@@ -586,7 +580,7 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
       linkerSettings: [
         // Conversions of floating point numbers call it in debug; nothing else may bring it in.
         .linkedLibrary("m"),
-        .unsafeFlags([linkage] + countingWrappers, .when(configuration: .release)),
+        .unsafeFlags([linkage], .when(configuration: .release)),
         // The supervisors' template binds the libraries' functions once, for all of its copies.
         .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"]),
       ])
