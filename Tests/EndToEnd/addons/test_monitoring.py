@@ -219,7 +219,10 @@ class WithoutRoot(unittest.TestCase):
         self.addCleanup(keelson, "down", "--purge")
         keelson("up", "--members=1")
         keelson("addon", "enable", "monitoring")
-        lab.until(lambda: query(SERVER, "sum(up) == 11"), lambda: query(SERVER, "up"))
+        targets = {"apiserver": 1, "keelson-status": 1, "kube-controller-manager": 2, "kube-etcd": 1, "kube-scheduler": 2,
+                   "kube-state-metrics": 1, "kubelet": 3, "prometheus": 1}
+        lab.until(lambda: {each["metric"]["job"]: int(each["value"][1]) for each in query(SERVER, "sum by (job) (up)")} == targets,
+                  lambda: query(SERVER, "up"))
         keelson("down")
         keelson("up")
         lab.until(lambda: lab.is_listening("127.0.0.1:9090"), "the monitor")
