@@ -9,6 +9,8 @@ hour, so the test deletes them. The store compacts only every five minutes, so i
 
 A power failure resets a process's usage. One control plane host and the node therefore lose power only during the
 warm-up, and only these two hosts are measured. None of their processes may restart afterward.
+The clients of failed store members move to the measured member, so its descriptors exclude the connections that are
+open at both ends. A connection that a client leaks still counts for the client.
 """
 
 import collections
@@ -35,6 +37,20 @@ def growth(second, last):
     """Returns the resources that break the rule. Each argument maps (owner, resource) to its samples."""
     before = {key: (max if key[1] == "disk" else min)(second[key]) for key in last}
     return {key: (before[key], min(last[key])) for key in last if min(last[key]) > 1.1 * before[key] + SLACK[key[1]]}
+
+
+def connections(host):
+    """Returns the host's established TCP connections: the local address, the remote address and the processes."""
+    lines = host.run("ss -Htnp state established").replace("[::ffff:", "").replace("]:", ":").splitlines()
+    return [(fields[2], fields[3], "".join(fields[4:])) for fields in map(str.split, lines)]
+
+
+def connected_clients(host, pid, hosts):
+    """Counts the connections that the process has accepted and that are still open at the client."""
+    ports = {line.split()[3].rpartition(":")[2] for line in host.run("ss -Hltn").splitlines()}
+    clients = {(remote, local) for each in hosts for local, remote, _ in connections(each)}
+    return sum(f"pid={pid}," in processes and local.rpartition(":")[2] in ports and (local, remote) in clients
+               for local, remote, processes in connections(host))
 
 
 class Ledger(machines.Writer):
@@ -115,13 +131,16 @@ class Churn:
 
 @lab.slow(330)
 class Soak(machines.Case):
-    def measure(self, host, samples):
+    def measure(self, host, hosts, samples):
         """Adds one sample of each resource, and returns the PIDs of the host's processes."""
         pids = {name: host.pid_of(name) for name in ["supervise", *(file.stem for file in host.disk.glob("run/*.pid"))]}
         for name, pid in pids.items():
+            clients = connected_clients(host, pid, hosts) if name.endswith("-store") else 0
             memory, descriptors = host.run(f"grep RssAnon /proc/{pid}/status; ls /proc/{pid}/fd | wc -l").split()[1::2]
             samples[f"{host.name}/{name}", "memory"].append(int(memory) << 10)
-            samples[f"{host.name}/{name}", "descriptors"].append(int(descriptors))
+            # If clients move during the sample, it must be too high rather than too low, because minimums decide.
+            clients = clients and min(clients, connected_clients(host, pid, hosts))
+            samples[f"{host.name}/{name}", "descriptors"].append(int(descriptors) - clients)
         # Files of pods disappear while du runs.
         disk, mounts, links = map(int, host.run(
             "du -sxB1 /var/lib/keelson 2> /dev/null | cut -f1; wc -l < /proc/self/mountinfo; ip -o link | wc -l").split())
@@ -163,7 +182,7 @@ class Soak(machines.Case):
                     first.run("keelson store del --prefix /registry/events/")
                     for _ in range(3):
                         ledger.goes_on()
-                        measured = [self.measure(host, samples) for host in (first, node)]
+                        measured = [self.measure(host, hosts, samples) for host in (first, node)]
                         pids += [measured] * (third > 0)
                     self.assertEqual(ledger.lost, [], f"seed {SEED}")
                 self.assertGreater(churn.rollouts, rollouts, "no rollout finished")
