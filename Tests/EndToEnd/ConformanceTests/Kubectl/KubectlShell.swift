@@ -45,6 +45,8 @@ struct KubectlShell: Sendable {
         "PATH=\(scratch.path)/bin:\(path)", "HOME=\(scratch.path)",
         "KUBECONFIG=\(try scratch.write("config", kubeconfig))", "KEELSON_DIR=\(folder)",
         "NO_COLOR=1",
+        // By default, kubectl spends a fifth of a short run on garbage collection.
+        "GOGC=800",
       ])
     let context = "kubectl config set-context --current --namespace=\(namespace)"
     let outcome = try await bash.run(["cd \(scratch.path) && \(context)"])
