@@ -1,6 +1,6 @@
 """Three control plane hosts and a node under pod churn, power failures and partitions.
 
-KEELSON_SOAK_SECONDS sets the duration (default 240), and KEELSON_SOAK_SEED the sequence of faults.
+KEELSON_SOAK_SECONDS sets the minimum duration (default 240), and KEELSON_SOAK_SEED the sequence of faults.
 
 No acknowledged write may be lost, and resource usage must level off. The first third of the run is a warm-up. The
 rule for each resource: its minimum in the last third must not exceed its minimum in the second third by more than
@@ -10,7 +10,8 @@ hour, so the test deletes them. The store compacts only every five minutes, so i
 A power failure resets a process's usage. One control plane host and the node therefore lose power only during the
 warm-up, and only these two hosts are measured. None of their processes may restart afterward.
 The clients of failed store members move to the measured member, so its descriptors exclude the connections that are
-open at both ends. A connection that a client leaks still counts for the client.
+open at both ends. A connection that a client leaks still counts for the client. The member also keeps up to 64 files
+open, so a checkpoint segment counts only if it has been deleted.
 """
 
 import collections
@@ -31,6 +32,8 @@ SEED = int(os.environ.get("KEELSON_SOAK_SEED", "1"))
 # The write-ahead log grows by 16 MiB at a time, so the slack for disk is one such step.
 SLACK = {"memory": 8 << 20, "descriptors": 5, "disk": 16 << 20, "mounts": 10, "links": 3}
 KEYS = 200
+# An API server caches the changes of this many revisions. The warm-up continues until that cache is full.
+CACHED_REVISIONS = 20_000
 
 
 def growth(second, last):
@@ -129,14 +132,15 @@ class Churn:
             self.rollouts += bool(applied) and "successfully rolled out" in status
 
 
-@lab.slow(330)
+@lab.slow(900)
 class Soak(machines.Case):
     def measure(self, host, hosts, samples):
         """Adds one sample of each resource, and returns the PIDs of the host's processes."""
         pids = {name: host.pid_of(name) for name in ["supervise", *(file.stem for file in host.disk.glob("run/*.pid"))]}
         for name, pid in pids.items():
             clients = connected_clients(host, pid, hosts) if name.endswith("-store") else 0
-            memory, descriptors = host.run(f"grep RssAnon /proc/{pid}/status; ls /proc/{pid}/fd | wc -l").split()[1::2]
+            memory, descriptors = host.run(
+                f"grep RssAnon /proc/{pid}/status; ls -l /proc/{pid}/fd | grep ^l | grep -vc '[.]segment$'").split()[1::2]
             samples[f"{host.name}/{name}", "memory"].append(int(memory) << 10)
             # If clients move during the sample, it must be too high rather than too low, because minimums decide.
             clients = clients and min(clients, connected_clients(host, pid, hosts))
@@ -175,7 +179,7 @@ class Soak(machines.Case):
         with Ledger(first) as ledger, Churn(first) as churn:
             for third, samples in enumerate(thirds):
                 end, rollouts = time.monotonic() + SECONDS / 3, churn.rollouts
-                while time.monotonic() < end:
+                while time.monotonic() < end or int(ledger.version or 0) < CACHED_REVISIONS:
                     faults[self.inject(chance, hosts, hosts[1:3] if third else hosts, ledger)] += 1
                     for host in hosts:
                         lab.until(host.is_sound, host.logs)
