@@ -11,7 +11,7 @@ A power failure resets a process's usage. One control plane host and the node th
 warm-up, and only these two hosts are measured. None of their processes may restart afterward.
 The clients of failed store members move to the measured member, so its descriptors exclude the connections that are
 open at both ends. A connection that a client leaks still counts for the client. The member also keeps up to 64 files
-open, so a checkpoint segment counts only if it has been deleted.
+open, so a checkpoint segment counts only if it has been deleted or is open more than once.
 """
 
 import collections
@@ -140,7 +140,8 @@ class Soak(machines.Case):
         for name, pid in pids.items():
             clients = connected_clients(host, pid, hosts) if name.endswith("-store") else 0
             memory, descriptors = host.run(
-                f"grep RssAnon /proc/{pid}/status; ls -l /proc/{pid}/fd | grep ^l | grep -vc '[.]segment$'").split()[1::2]
+                f"grep RssAnon /proc/{pid}/status; ls -l /proc/{pid}/fd"
+                " | awk '/^l/ && (!/[.]segment$/ || seen[$NF]++)' | wc -l").split()[1::2]
             samples[f"{host.name}/{name}", "memory"].append(int(memory) << 10)
             # If clients move during the sample, it must be too high rather than too low, because minimums decide.
             clients = clients and min(clients, connected_clients(host, pid, hosts))
