@@ -168,7 +168,8 @@ extension Conformance {
         }
         let crash = try await shell.run("kubectl -n default logs -f crash")
         #expect(crash.output == "begun\n" && crash.status == 0, "\(crash)")
-        // Twenty at once, of one container, each with every line.
+        // Twenty clients follow one container. Their output is read while they still run, because
+        // kubectl sometimes prints an error when it is terminated.
         let many = try await shell.run(
           """
           for n in $(seq 20); do
@@ -177,7 +178,7 @@ extension Conformance {
           for n in $(seq 20); do
             for t in $(seq 200); do [ "$(wc -l < out.$n)" = 3 ] && break; sleep 0.1; done
           done
-          kill $pids; cat out.* | sort | uniq -c | tr -s ' '
+          cat out.* | sort | uniq -c | tr -s ' '; kill $pids
           """)
         #expect(many.output == " 20 one\n 20 three\n 20 two\n", "\(many)")
       }
