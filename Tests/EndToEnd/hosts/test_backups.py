@@ -63,6 +63,10 @@ def decrypt(archive, passphrase):
     return plain
 
 
+def findings(machine):
+    return [finding["id"] for finding in json.loads(machine.run("keelson status -o json || true"))["findings"]]
+
+
 def revision(machine):
     return json.loads(machine.run("keelson store get x -w json"))["header"]["revision"]
 

@@ -1,13 +1,12 @@
 """Recovery from faults in a cluster's setup, CA rotation and restore, with the procedures of the manual."""
 
 import glob
-import json
 import re
 from pathlib import Path
 
 import lab
 from machines import API_ADDRESS
-from test_backups import DIRECTORY, Case, read, write
+from test_backups import DIRECTORY, Case, findings, read, write
 
 AUTHORITIES = f"{DIRECTORY}/pki/authorities.json"
 
@@ -25,19 +24,24 @@ class Restore(Case):
             host.join(c1, "all")
         c1.run("keelson backup /backup.tar")
         write(new, "/backup.tar", read(c1, "/backup.tar"))
+        c1.run("keelson store put newest write")
         for host in c1, c2, c3:
             host.power_off()
         new.run("keelson restore /backup.tar")
         for host in c2, c3:
             host.power_on()
-        with new.partitioned([c2, c3]):
-            c2.run("keelson up --no-wait")
-            c3.run("keelson up; keelson store put split brain")
+            host.run("keelson up --no-wait")
         for host in c2, c3:
             lab.until(lambda host=host: is_stopped(host), host.logs)
             self.assertIn(f"restored on {new.address}", (host.disk / "logs/keeper.log").read_text())
-            self.assertIn("was removed", host.fails("keelson up"))
+            self.assertIn("--ignore-restore", host.fails("keelson up"))
         self.assertEqual(list(self.hosts(new)), ["new"])
+
+        # The stop can be undone, even while the restored cluster is running.
+        c2.run("keelson up --ignore-restore --no-wait")
+        c3.run("keelson up --ignore-restore")
+        lab.until(lambda: "DuplicateCluster" in findings(c3), c3.logs)
+        self.assertEqual(c3.run("keelson store get newest --print-value-only"), "write\n")
 
     @lab.slow(30)
     def test_the_only_old_control_plane_host_does_not_start_beside_the_restored_one(self):
@@ -52,11 +56,10 @@ class Restore(Case):
         self.assertTrue(is_stopped(old))
         # The check cannot see a host that is unreachable.
         with new.partitioned([old]):
-            old.run("keelson up")
+            old.run("keelson up --no-wait")
         lab.until(lambda: is_stopped(old), old.logs)
-        self.assertIn("was removed", old.fails("keelson up"))
-        findings = json.loads(old.run("keelson status -o json || true"))["findings"]
-        self.assertEqual([finding["id"] for finding in findings], ["HostRemoved"])
+        self.assertIn("--ignore-restore", old.fails("keelson up"))
+        self.assertEqual(findings(old), ["HostReplaced"])
 
     @lab.slow(60)
     def test_old_members_of_a_restored_host_stop_and_can_rejoin(self):

@@ -48,6 +48,8 @@ extension HostHealth {
     {
       registration = .removed
     }
+    let conflict = try? RestoreConflict(in: directory)
+    (otherCluster, replacedBy) = (conflict?.otherCluster(at: time), conflict?.replacedBy)
     unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
     isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
     members = status.members.map(\.probe.health)
@@ -64,7 +66,7 @@ extension HostHealth {
   }
 
   /// The seconds since the process started. The kernel counts 100 ticks per second.
-  private static func age(of process: ProcessStatus) -> Int64 {
+  static func age(of process: ProcessStatus) -> Int64 {
     let text = (try? Files.read("/proc/uptime").text) ?? ""
     let uptime = Int64(text.prefix(while: \.isNumber)) ?? 0
     return max(0, uptime - Int64(clamping: process.startTicks / 100))

@@ -73,6 +73,7 @@ struct ClusterStart {
     guard let membership = plan.membership else { return observed }
     observed.servers = membership.servers
     observed.isRemoved = try HostHistory(in: folder).removed.contains(membership.host.uid)
+    observed.replacedBy = try RestoreConflict(in: folder).replacedBy
     return observed
   }
 

@@ -37,6 +37,9 @@ extension Command {
         + "on this host; use only if the other members are permanently lost")
     flags.declareServer()
     flags.declare(
+      "ignore-restore", .boolean,
+      help: "start with this host's own data although the cluster was restored on another host")
+    flags.declare(
       "pid-file", .text,
       help: "file in which to write the PID of the cluster supervisor (the process that "
         + "starts and restarts the components), for systemd's PIDFile=")
@@ -64,6 +67,7 @@ extension Command {
         if ingress != nil, !start.waits {
           throw BadFlag("--ingress cannot be combined with --no-wait")
         }
+        if values.boolean("ignore-restore") { try folder.ignoreRestore() }
         try await Reconnection(directory: folder, loop: loop).run(values, start: start)
         let plan = try await start.run()
         try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)

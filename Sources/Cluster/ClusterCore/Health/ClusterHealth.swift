@@ -37,10 +37,14 @@ public struct ClusterHealth: Sendable {
     let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings + incompleteBackup)
+        + apiAddressFindings + duplicateCluster + backupFindings + incompleteBackup)
     // What a stopped, removed host observes says nothing about the cluster.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
+    }
+    if let local, let address = local.report?.replacedBy, local.report?.uptimeSeconds == nil {
+      let error = LifecycleError.hostReplaced(by: address)
+      allFindings = [Finding(.hostReplaced, host: local.name, error.message, fix: error.advice)]
     }
   }
 
@@ -182,63 +186,6 @@ public struct ClusterHealth: Sendable {
             + "store work; fix these first"
           : "check that the network delivers ARP and TCP port 6443 for this address, and that no "
             + "other machine uses it")
-    ]
-  }
-
-  // MARK: - Backups
-
-  /// The records of the current hosts whose schedule is on.
-  var scheduledBackups: [BackupRecord] {
-    let names = Set(snapshot.hosts.map(\.name))
-    return (snapshot.backups ?? []).filter { $0.interval != nil && names.contains($0.host) }
-  }
-
-  var lastBackup: (host: String, success: BackupRecord.Success)? {
-    (snapshot.backups ?? []).compactMap { record in record.lastSuccess.map { (record.host, $0) } }
-      .max { $0.1.time < $1.1.time }
-  }
-
-  func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
-
-  private var incompleteBackup: [Finding] {
-    let last = scheduledBackups.compactMap(\.lastSuccess).max { $0.time < $1.time }
-    guard let omitted = last?.omittedVolumes else { return [] }
-    return [
-      Finding(
-        .backupIncomplete, omitted.message(about: "the last scheduled backup"),
-        fix: OmittedVolumes.fix + "\nthen run 'keelson backups run' on a control plane host")
-    ]
-  }
-
-  private var backupFindings: [Finding] {
-    let fix = "fix the cause, then run 'keelson backups run' on that host"
-    let failures = scheduledBackups.compactMap { record in
-      record.lastFailure.map {
-        Finding(
-          .backupFailed, host: record.host,
-          "the scheduled backup on \(record.host) failed \(Units.duration(seconds: age(of: $0.time)))"
-            + " ago: \($0.message)", fix: fix)
-      }
-    }
-    guard let interval = scheduledBackups.compactMap({ $0.interval?.components.seconds }).min(),
-      let since = scheduledBackups.map(\.since).min()
-    else { return failures }
-    let missing = age(of: max(lastBackup?.success.time ?? since, since))
-    // A host that has just started needs time to make up for a missed backup.
-    let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
-    }
-    .compactMap { $0.report?.uptimeSeconds }.max()
-    guard (missing - 60) / 2 > interval, uptime ?? .max > 600 else {
-      return failures
-    }
-    return failures + [
-      Finding(
-        .backupTooOld,
-        "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
-          + "every \(Units.duration(seconds: interval))",
-        fix:
-          "run 'keelson backups run' on \(scheduledBackups.map(\.host).joined(separator: ", ")), "
-          + "and see 'keelson help scheduled-backups'")
     ]
   }
 }

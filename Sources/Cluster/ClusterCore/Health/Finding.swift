@@ -27,6 +27,8 @@ public struct Finding: Hashable, Sendable {
   /// The stable identifiers that scripts and alerts match. A cause precedes its consequences.
   public enum ID: String, CaseIterable, Sendable {
     case hostRemoved = "HostRemoved"
+    case hostReplaced = "HostReplaced"
+    case duplicateCluster = "DuplicateCluster"
     case addressChanged = "HostAddressChanged"
     case hostUnreachable = "HostUnreachable"
     case hostStopped = "HostStopped"

@@ -21,6 +21,7 @@ extension HostHealth {
     holdsAPIAddress = json["holdsAPIAddress"] == true
     reachesStore = json["reachesStore"] == true
     registration = json["registration"]?.string.flatMap(Registration.init) ?? .missing
+    otherCluster = json["otherCluster"]?.string.flatMap { IPv4Address($0) }
     unreadableKeys = json["unreadableKeys"]?.amount ?? 0
     isHistoryFailing = json["isHistoryFailing"] == true
   }
@@ -33,6 +34,7 @@ extension HostHealth {
       "holdsAPIAddress": .bool(holdsAPIAddress), "reachesStore": .bool(reachesStore),
       "registration": .string(registration.rawValue), "unreadableKeys": .integer(unreadableKeys),
       "isHistoryFailing": .bool(isHistoryFailing),
+      "otherCluster": .optional(otherCluster?.description),
       "members": .array(members.map(\.json)), "components": .array(components.map(\.json)),
       "nodes": .array(nodes.map(\.json)), "disks": .array(disks.map(\.json)),
       "certificates": .array(certificates.map(\.json)),

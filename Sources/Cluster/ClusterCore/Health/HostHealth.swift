@@ -17,6 +17,10 @@ public struct HostHealth: Hashable, Sendable {
   /// Whether a linearizable read from the store succeeded.
   public var reachesStore = true
   public var registration = Registration.registered
+  /// A host of a second running cluster with the same keys, which a restore has created.
+  public var otherCluster: IPv4Address?
+  /// The value of `RestoreConflict.replacedBy`. Such a host is stopped, so it is not in the JSON.
+  public var replacedBy: IPv4Address?
   /// The number of keys that the API server cannot decode.
   public var unreadableKeys: Int64 = 0
   /// Whether an API server cannot record the cluster history.

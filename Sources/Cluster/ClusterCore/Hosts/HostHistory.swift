@@ -44,6 +44,9 @@ public struct HostHistory: Hashable, Sendable {
     for uid in removed { seen[uid] = nil }
   }
 
+  /// Forgets a removal. If the store has a record of it, the host agent adds it again.
+  public mutating func forgetRemoval(of uid: String) { removed.remove(uid) }
+
   /// Adds the store's revocations. They extend to the CNs that all servers share as soon as no
   /// remaining server depends on those. A restore does not undo either.
   public mutating func record(

@@ -9,4 +9,5 @@ public enum LifecycleBug: String, PlantableBug {
   case upgradeSkipsMemberCheck = "upgrade-skips-member-check"
   case restoreRepeatsInstallation = "restore-repeats-installation"
   case restoreKeepsOldServers = "restore-keeps-old-servers"
+  case restoreStopsServingCluster = "restore-stops-serving-cluster"
 }

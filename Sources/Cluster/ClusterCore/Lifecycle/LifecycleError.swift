@@ -5,6 +5,8 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
   case singleHostClusterExists(directory: String)
   case alreadyJoined(host: String)
   case hostRemoved(String)
+  /// The host has stopped for a cluster that was restored at this address.
+  case hostReplaced(by: IPv4Address)
   /// The store does not list the member whose data this host has.
   case memberOutdated(String, server: IPv4Address?)
   case memberDataMissing(directory: String)
@@ -26,6 +28,8 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
       "\(directory) already contains a single-host cluster"
     case .alreadyJoined(let host): "this host is already in a cluster, under the name \(host)"
     case .hostRemoved(let host): "the host \(host) was removed from its cluster"
+    case .hostReplaced(let address):
+      "this host has stopped because its cluster was restored on \(address); its data is unchanged"
     case .memberOutdated(let member, _):
       "\(member) is no longer a member of the store, for example because of a restore"
     case .memberDataMissing(let directory):
@@ -55,6 +59,10 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
         + "its address or roles, see 'keelson help host-changes'"
     case .hostRemoved:
       "run 'keelson reset --force' (volumes are kept), then run 'keelson join' again"
+    case .hostReplaced(let address):
+      "to keep this host's data, run 'keelson down' on \(address), then 'keelson up "
+        + "--ignore-restore' here; to join the restored cluster, run 'keelson reset --force' "
+        + "(deletes this host's store data, keeps volumes), then 'keelson join'"
     case .memberOutdated(_, let server):
       "to move its data aside and rejoin, run 'keelson up --server "
         + "\(server?.description ?? "ADDRESS")'"

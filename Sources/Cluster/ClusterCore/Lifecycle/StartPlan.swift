@@ -1,3 +1,5 @@
+public import Base
+
 /// The steps by which `keelson up` starts a host. Every start includes the steps that an
 /// interrupted `init` or `join` has left out.
 public struct StartPlan: Hashable, Sendable {
@@ -7,6 +9,8 @@ public struct StartPlan: Hashable, Sendable {
   public var servers = HostList()
   /// Whether this host's history lists it as removed.
   public var isRemoved = false
+  /// The value of `RestoreConflict.replacedBy`.
+  public var replacedBy: IPv4Address?
   public var memberDirectory = ""
   /// Whether any member of this host has data.
   public var hasMemberData = false
@@ -64,6 +68,7 @@ public struct StartPlan: Hashable, Sendable {
       if hadMemberData, !hasMemberData { throw .memberDataMissing(directory: memberDirectory) }
       return []
     }
+    if let replacedBy { throw .hostReplaced(by: replacedBy) }
     if isRemoved { throw .hostRemoved(host.name) }
     let needsData = host.roles.contains(.store) && !hasMemberData
     guard !servers.hosts(with: .store, beside: host.name).isEmpty else {

@@ -54,9 +54,17 @@ extension LifecycleRun {
       let others = expected.filter { $0 != host && cluster.hosts[$0].files.plan != nil }
       return [.replaceAuthorities(host, copyingTo: others)]
     }
-    if let task = tasks.first(where: \.isRestore) {
+    if let task = tasks.first(where: \.isRestore), task.host != trialHost {
       return expected(with: .store).filter { $0 != task.host }.map { .down($0) }
     }
+    let duplicates = cluster.hosts.indices.filter { host in
+      let isReported = cluster.hosts[host].files.conflict.otherCluster(at: cluster.now) != nil
+      let isOutdated = cluster.hosts[host].files.member.map { $0.store < firstCurrentStore } == true
+      return cluster.hosts[host].processes != nil
+        && (host == trialHost && tasks.isEmpty
+          || isReported && (isOutdated || !expected.contains(host)))
+    }
+    if !duplicates.isEmpty { return duplicates.map { .down($0) } }
     var hosts = expected
     if case .reset(let host, _)? = tasks.first { hosts.append(host) }
     return hosts.filter { !cluster.hosts[$0].runsAgent && cluster.hosts[$0].files.plan != nil }

@@ -4,7 +4,7 @@ import ClusterCore
 /// What happens to a healthy cluster. Each operation gives the operator tasks.
 enum LifecycleOperation: CaseIterable {
   case join, leave, loseHost, replaceHost, loseMemberData, rotate, upgrade, wait, backUp
-  case restoreOnNewHost, restoreInPlace
+  case restoreOnNewHost, restoreInPlace, trialRestore
 }
 
 extension LifecycleRun {
@@ -51,6 +51,7 @@ extension LifecycleRun {
     case .wait: advanceClocks()
     case .backUp: tasks = [.backUp(control)]
     case .restoreOnNewHost: beginRestoreOnNewHost(control)
+    case .trialRestore: if usableBackup(control) != nil { beginTrialRestore() }
     case .restoreInPlace: if isStore(control) { beginRestoreInPlace(on: control) }
     }
   }
@@ -80,14 +81,25 @@ extension LifecycleRun {
 
   // MARK: - Restores
 
+  /// The manual says that hosts must join again if the CAs were rotated after the backup.
+  private func usableBackup(_ control: Int) -> ModelBackup? {
+    guard let signer = cluster.hosts[control].files.authorities?.signer,
+      cluster.backup?.store.authorities?.signer == signer,
+      !signer.lifetime.isOverdue(at: cluster.now)
+    else { return nil }
+    return cluster.backup
+  }
+
+  /// The backup is restored behind a firewall while the cluster runs. Then the firewall opens.
+  private mutating func beginTrialRestore() {
+    let host = addHost()
+    (trialHost, cluster.hosts[host].isFirewalled) = (host, true)
+    cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)
+    tasks = [.restore(host), .openFirewall(host)]
+  }
+
   private mutating func beginRestoreOnNewHost(_ control: Int) {
-    let isUsable = { (backup: ModelBackup, files: ModelHost.Files, now: WallTime) in
-      // The manual says that hosts must join again if the CAs were rotated after the backup.
-      backup.store.authorities?.signer == files.authorities?.signer
-        && files.authorities?.signer.lifetime.isOverdue(at: now) == false
-    }
-    let (files, now) = (cluster.hosts[control].files, cluster.now)
-    guard let backup = cluster.backup, isUsable(backup, files, now) else { return }
+    guard let backup = usableBackup(control) else { return }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
     for server in servers { destroy(server) }
     let (nodes, host) = (expected, addHost())
@@ -119,7 +131,7 @@ extension LifecycleRun {
   private mutating func giveUpStores(for backup: ModelBackup) {
     (firstCurrentStore, acknowledged) = (cluster.stores.count, backup.store.userValue)
     // A restore takes time.
-    cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 10_000)
+    cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)
   }
 
   // MARK: - Hosts

@@ -14,6 +14,8 @@ struct LifecycleRun {
   var acknowledged = 0
   /// The stores before this index were given up for a restore.
   var firstCurrentStore = 0
+  /// The host of the last trial restore, whose cluster the operator does not keep.
+  var trialHost: Int?
   var log: ((String) -> Void)?
   private(set) var trace = TraceHash()
   /// The effects that are waiting, last first.
@@ -104,6 +106,7 @@ struct LifecycleRun {
     switch (tasks[0], error as? LifecycleError) {
     case (.powerOn, _): tasks.removeFirst()
     case (.up, .memberOutdated(_, let server?)?): tasks[0] = .reconnect(host, to: server)
+    case (.up, .hostReplaced?): tasks[0] = .ignoreRestore(host)
     default: break
     }
   }

@@ -15,6 +15,8 @@ enum LifecycleTask {
   case rollBack(Int)
   case backUp(Int)
   case restore(Int)
+  case openFirewall(Int)
+  case ignoreRestore(Int)
   case reconnect(Int, to: IPv4Address)
   /// Powers on a host that was thought to be lost.
   case powerOn(Int)
@@ -25,7 +27,8 @@ enum LifecycleTask {
     case .initialize(let host), .join(let host, _, _, _), .up(let host), .down(let host),
       .reset(let host, _), .remove(_, let host), .rotate(let host), .upgrade(let host),
       .rollBack(let host), .backUp(let host), .restore(let host), .reconnect(let host, _),
-      .powerOn(let host), .replaceAuthorities(let host, _):
+      .openFirewall(let host), .ignoreRestore(let host), .powerOn(let host),
+      .replaceAuthorities(let host, _):
       host
     }
   }
@@ -52,7 +55,13 @@ enum LifecycleTask {
       case .backUp: try cluster.takeBackup(on: host)
       case .restore: return try cluster.restore(on: host)
       case .reconnect(_, let address): return try cluster.reconnect(host, to: address)
+      case .openFirewall:
+        cluster.hosts[host].isFirewalled = false
+      case .ignoreRestore:
+        cluster.updateConflict(on: host) { $0.ignoreRestore(now: $1) }
+        return [ModelCluster.start(host)]
       case .powerOn:
+        cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 1000)
         (cluster.hosts[host].isPowered, cluster.hosts[host].isDestroyed) = (true, false)
         return [ModelCluster.start(host, waits: false)]
       }

@@ -5,7 +5,8 @@ import EventLoop
 import JSON
 import Linux
 
-/// The message by which a restored host stops the servers that it has replaced.
+/// The message by which a restored host informs the servers that it has replaced.
+/// `RestoreConflict` decides whether they stop.
 ///
 /// The message only names the restored host. Its receiver verifies that host's certificate against
 /// the CA, and asks it whether the receiver is still part of the cluster.
@@ -21,33 +22,45 @@ struct RestoreNotice {
     var replaced = saved
     replaced.update(servers: membership.servers)
     if replaced != saved { try replaced.save(in: directory) }
-    for address in replaced.addresses {
+    // Earlier releases stop in any case if the address is in the field `address`.
+    let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
+    let responses = try await replaced.addresses.concurrentMap { [directory, loop] in
       // These hosts are expected to be off.
-      _ = try? await BootstrapClient(folder: directory, loop: loop).notify(
-        address, ["address": .string("\(membership.host.address)")], plan)
+      try? await BootstrapClient(folder: directory, loop: loop).notify($0, body, plan)
+    }
+    for case (let address, let response?) in zip(replaced.addresses, responses)
+    where response["isOtherCluster"]?.bool != false {
+      try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
     }
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
-  /// Stops this host if the restored cluster at the address in `body` has no place for it.
-  func receive(_ body: JSONValue, logger: Logger) async throws {
+  /// Returns true if this host keeps running although the restored cluster has no place for it.
+  func receive(_ body: JSONValue, logger: Logger) async throws -> Bool {
     let plan = try ClusterPlan.existing(in: directory)
-    // With a single CA, a node's serving certificate could pass for that of a control plane host.
-    guard plan.roles.isServer, !plan.hasOneAuthority,
-      let address = body["address"]?.string.flatMap({ IPv4Address($0) })
-    else { return }
+    guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,
+      let address = (body["restoredHost"] ?? body["address"])?.string.flatMap({ IPv4Address($0) })
+    else { return false }
     // A host that is rejoining gets its data only after the store has listed its member.
     let hasData = plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
     let response = try await BootstrapClient(folder: directory, loop: loop)
       .ask(.registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
-    let shutdown = HostShutdown(directory: directory, logger: logger)
-    if response["isRemoved"]?.bool == true {
-      try shutdown.start(because: "the cluster was restored on \(address), without this host")
-      try shutdown.recordRemoval(of: try plan.requireMembership().host)
-    } else if response["hasMember"]?.bool == false {
-      try shutdown.start(
-        because: "the cluster was restored on \(address); run 'keelson up --server \(address)'")
+    let isReplaced = response["isReplaced"]?.bool == true || response["isRemoved"]?.bool == true
+    guard isReplaced || response["hasMember"]?.bool == false else { return false }
+    let restore = RestoreConflict.restoreTime(
+      age: response["restoreAgeSeconds"]?.int64, now: Machine.wallTime())
+    let hasServed = try await ServingCheck(directory: directory, loop: loop).hasServed(
+      since: restore, on: address)
+    // With a single CA, a node's serving certificate could pass for that of a control plane host.
+    if hasServed || plan.hasOneAuthority {
+      try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
+      return true
     }
+    let advice = isReplaced ? "see 'keelson status'" : "run 'keelson up --server \(address)'"
+    try HostShutdown(directory: directory, logger: logger)
+      .start(because: "the cluster was restored on \(address); \(advice)")
+    if isReplaced { try directory.updateRestoreConflict { $0.replacedBy = address } }
+    return false
   }
 }
 

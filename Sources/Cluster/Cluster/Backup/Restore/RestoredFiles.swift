@@ -33,6 +33,9 @@ struct RestoredFiles {
       var replaced = try ReplacedServers(in: directory)
       replaced.add(target.oldHosts)
       try replaced.save(in: directory)
+      try directory.updateRestoreConflict {
+        ($0.restored, $0.replacedBy) = (Machine.wallTime(), nil)
+      }
       try hosts.history.save(in: directory)
       try Membership.keep(HostList(), in: directory)
     }

@@ -44,6 +44,7 @@ actor HostAgent: LoopActor {
     case settings = "apply the cluster settings or report their status"
     case removal = "check whether this host was removed"
     case restoreNotice = "notify the servers that a restore has replaced"
+    case servingCheck = "record that the cluster is serving"
   }
 
   /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
@@ -103,6 +104,7 @@ actor HostAgent: LoopActor {
     case .settings: return try await applySettings()
     case .removal: return try await checkRemoval()
     case .restoreNotice: return try await RestoreNotice(directory: folder, loop: loop).send()
+    case .servingCheck: return try await ServingCheck(directory: folder, loop: loop).record()
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)
       for name in try await ProcessReplacement(plan: plan, folder: folder, loop: loop)

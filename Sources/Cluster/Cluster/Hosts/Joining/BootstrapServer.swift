@@ -113,9 +113,9 @@ struct BootstrapServer: Sendable {
       case .change: return try await change(body, from: client, plan, store)
       case .registration: return try await registration(body, of: try HostCertificate(peer), store)
       case .restored:
-        guard try !isRemoved(try HostCertificate(peer)) else { return [:] }
-        try await RestoreNotice(directory: folder, loop: loop).receive(body, logger: logger)
-        return [:]
+        guard try !isRemoved(try HostCertificate(peer)) else { return ["isOtherCluster": false] }
+        let notice = RestoreNotice(directory: folder, loop: loop)
+        return ["isOtherCluster": .bool(try await notice.receive(body, logger: logger))]
       case .lockSettings:
         let host = try await registeredHost(of: peer, store)
         return ["settings": try await store.lockSettings(for: host, keyIn: folder)?.json ?? .null]
@@ -142,11 +142,20 @@ struct BootstrapServer: Sendable {
   private func registration(_ body: JSONValue, of peer: HostCertificate, _ store: HostStore)
     async throws -> JSONValue
   {
-    if try isRemoved(peer) { return ["isRemoved": true] }
+    let seconds = try RestoreConflict(in: folder).restoreAge(at: Machine.wallTime())
+    let age: JSONValue = seconds.map { .number(JSONNumber($0)) } ?? .null
+    if try isRemoved(peer) {
+      // A removed host stops permanently, but the original of a restored cluster must not.
+      let isReplaced = peer.uids.contains(where: try ReplacedServers(in: folder).contains(uid:))
+      return [
+        "isRemoved": .bool(!isReplaced), "isReplaced": .bool(isReplaced), "restoreAgeSeconds": age,
+      ]
+    }
     guard body["checksMember"]?.bool == true else { return ["isRemoved": false] }
     let host = try peer.host(in: try await store.records().allHosts(historyIn: folder))
     return [
       "isRemoved": false, "hasMember": .bool(try await store.members(for: host).entry != nil),
+      "restoreAgeSeconds": age,
     ]
   }
 

@@ -14,6 +14,8 @@ public struct ReplacedServers: Hashable, Sendable {
 
   public var addresses: [IPv4Address] { hosts.map(\.address) }
 
+  public func contains(uid: String) -> Bool { hosts.contains { $0.uid == uid } }
+
   /// Adds the servers among `old`. A repeated restore no longer knows those that it has removed.
   public mutating func add(_ old: [Host], bug: LifecycleBug? = nil) {
     guard !bug.is(.restoreKeepsOldServers) else { return }

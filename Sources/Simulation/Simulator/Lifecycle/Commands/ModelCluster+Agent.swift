@@ -3,7 +3,7 @@ import ClusterCore
 
 /// The concurrent jobs of a host agent.
 enum ModelAgentJob: CaseIterable {
-  case watch, renew, report, rotate, checkRemoval, notify
+  case watch, renew, report, rotate, checkRemoval, notify, checkServing
 }
 
 extension ModelCluster {
@@ -23,7 +23,8 @@ extension ModelCluster {
         return try rotate(on: host, isRequested: false)
       }
     case .checkRemoval: if isRemoved(host) { return Self.shutDown(host, isRemoved: true) }
-    case .notify: return notifyReplacedServers(from: host)
+    case .notify: notifyReplacedServers(from: host)
+    case .checkServing: checkServing(on: host, restore: nil)
     }
     return []
   }
@@ -103,30 +104,6 @@ extension ModelCluster {
       own.roles.isServer || !bootstrapServers(of: host).isEmpty
     else { return }
     stores[store].commit([.putReport(uid: own.uid, report)])
-  }
-
-  private mutating func notifyReplacedServers(from host: Int) -> [ModelEffect] {
-    var replaced = hosts[host].files.replacedServers
-    guard !replaced.addresses.isEmpty else { return [] }
-    replaced.update(servers: hosts[host].files.servers)
-    if replaced != hosts[host].files.replacedServers {
-      hosts[host].files.replacedServers = replaced
-    }
-    for receiver in replaced.addresses.compactMap(self.host(at:)) {
-      guard hosts[receiver].runsAgent, let old = hosts[receiver].files.plan, old.roles.isServer,
-        reaches(host, receiver), verifies(receiver, host, checksDates: false),
-        !bootstrapServers(of: receiver, at: [hosts[host].address]).isEmpty
-      else { continue }
-      if hosts[host].files.history.removed.contains(old.uid) {
-        return Self.shutDown(receiver, isRemoved: true)
-      }
-      if hosts[receiver].files.member != nil, let store = try? store(for: host),
-        stores[store].members(for: old).entry == nil
-      {
-        return Self.shutDown(receiver, isRemoved: false)
-      }
-    }
-    return []
   }
 
   private static func shutDown(_ host: Int, isRemoved: Bool) -> [ModelEffect] {

@@ -61,6 +61,10 @@ extension ModelCluster {
         .write("save the old servers") {
           $0.hosts[host].files.replacedServers.add(old, bug: bug)
         },
+        .write("save the time") { cluster in
+          let now = cluster.time(on: host)
+          cluster.hosts[host].files.conflict.restored = now
+        },
         .write("save the history") { $0.hosts[host].files.history = restored.history },
         .write("clear the servers") { $0.hosts[host].files.servers = HostList() },
         .write("save the plan") { $0.hosts[host].files.plan = restored.own },

@@ -13,6 +13,7 @@ extension ModelCluster {
       var plan = StartPlan(host: own)
       (plan.servers, plan.isRemoved) = (files.servers, files.history.removed.contains(own.uid))
       (plan.hasMemberData, plan.waits) = (files.member != nil, waits)
+      plan.replacedBy = files.conflict.replacedBy
       return try plan.steps().effects { try $0.perform($1, own, on: host) }
     }
   }
@@ -60,7 +61,7 @@ extension ModelCluster {
     guard !hosts[host].runsAgent else { return }
     let version = hosts[host].files.tableVersion
     let versions = Dictionary(uniqueKeysWithValues: hosts[host].components.map { ($0, version) })
-    hosts[host].processes = ModelHost.Processes(versions: versions)
+    hosts[host].processes = ModelHost.Processes(versions: versions, started: now)
     startMember(on: host)
   }
 
@@ -129,6 +130,7 @@ extension ModelCluster {
     let uid = hosts[host].files.plan?.uid ?? ""
     return ([host] + bootstrapServers(of: host).prefix(1)).contains {
       hosts[$0].files.history.removed.contains(uid)
+        && !hosts[$0].files.replacedServers.contains(uid: uid)
     }
   }
 }

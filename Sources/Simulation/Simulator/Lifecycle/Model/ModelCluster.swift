@@ -68,7 +68,9 @@ struct ModelCluster {
 
   func reaches(_ client: Int, _ server: Int) -> Bool {
     guard let processes = hosts[server].processes else { return false }
-    return client == server || !processes.isLoopbackOnly && hosts[client].side == hosts[server].side
+    if client == server { return true }
+    return !hosts[client].isFirewalled && !hosts[server].isFirewalled && !processes.isLoopbackOnly
+      && hosts[client].side == hosts[server].side
   }
 
   /// Returns true if `host` accepts the certificate of `peer`.

@@ -13,6 +13,8 @@ struct ModelHost {
   var isDestroyed = false
   /// Hosts reach each other only on the same side of a partition.
   var side = 0
+  /// Whether a firewall blocks all traffic of the host.
+  var isFirewalled = false
   var clockOffsetMilliseconds: Int64 = 0
   var installedVersion = 1
   /// Nil while the host is stopped.
@@ -32,6 +34,7 @@ struct ModelHost {
     var memberDraft: MemberData?
     var journal: RestoreJournal?
     var replacedServers = ReplacedServers()
+    var conflict = RestoreConflict()
     var tableVersion = 1
     var previousVersion: Int?
     /// The version that was running during the last backup before an upgrade.
@@ -51,6 +54,7 @@ struct ModelHost {
     /// The member accepts no connections from other hosts.
     var isLoopbackOnly = false
     var agent = Agent()
+    var started: WallTime?
   }
 
   /// The memory of the host agent.

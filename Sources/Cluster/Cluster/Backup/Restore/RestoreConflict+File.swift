@@ -1,0 +1,39 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+
+extension RestoreConflict {
+  init(in directory: ClusterDirectory) throws {
+    let path = directory.restoreConflictFile
+    let contents = Files.exists(path) ? try Files.read(path) : Bytes()
+    self.init(try? JSONValue(parsing: contents))
+  }
+}
+
+extension ClusterDirectory {
+  fileprivate var restoreConflictFile: String { run + "/restore-conflict.json" }
+
+  func updateRestoreConflict(_ change: (inout RestoreConflict) -> Void) throws {
+    try withFilesLocked {
+      var conflict = try RestoreConflict(in: self)
+      change(&conflict)
+      try Files.update(restoreConflictFile, to: Bytes(conflict.json.text() + "\n"))
+    }
+  }
+
+  /// Implements `keelson up --ignore-restore`.
+  func ignoreRestore() throws {
+    let host = try ClusterPlan.existing(in: self).requireMembership().host
+    guard host.roles.isServer else {
+      throw BadFlag("--ignore-restore applies only to store and control plane hosts")
+    }
+    try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
+    // Earlier releases record such a stop as a removal.
+    var history = try HostHistory(in: self)
+    guard history.removed.contains(host.uid) else { return }
+    history.forgetRemoval(of: host.uid)
+    try history.save(in: self)
+  }
+}

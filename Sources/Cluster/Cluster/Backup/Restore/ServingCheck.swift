@@ -1,0 +1,55 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import StoreClient
+
+/// The check whether a server's cluster has a quorum and a connected node, for `RestoreConflict`.
+struct ServingCheck {
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  /// Records the result, so that it outlasts a restart. Returns when to check again.
+  func record() async throws -> Duration? {
+    let plan = try ClusterPlan.existing(in: directory)
+    guard plan.roles.isServer else { return nil }
+    try await observe(plan, uptime: uptime(), restore: nil)
+    return RestoreConflict.startupPeriod + .seconds(1)
+  }
+
+  func hasServed(since restore: WallTime, on restored: IPv4Address) async throws -> Bool {
+    if try RestoreConflict(in: directory).hasServed(since: restore) { return true }
+    let plan = try ClusterPlan.existing(in: directory)
+    // This host may be the only one that has just started.
+    let endpoint = HealthEndpoint(directory: directory, loop: loop)
+    let reports = try await plan.others(with: .store).filter { $0.address != restored }
+      .concurrentMap {
+        await endpoint.observe($0, plan: plan).report
+      }
+    let others = reports.compactMap { $0?.uptimeSeconds }
+    try await observe(plan, uptime: others.reduce(uptime(), max), restore: restore)
+    return try RestoreConflict(in: directory).hasServed(since: restore)
+  }
+
+  private func uptime() throws -> Int64 {
+    try ClusterProcesses(folder: directory).supervisor().map(HostHealth.age) ?? 0
+  }
+
+  private func observe(_ plan: ClusterPlan, uptime: Int64, restore: WallTime?) async throws {
+    // After a restore on a host of the cluster, that host's member has the restored data.
+    let own = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
+    let store = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client(own))
+    // The reads fail without a quorum.
+    let isServing = try? await store.closing {
+      for host in try await store.records().hostList.hosts where host.roles.contains(.node) {
+        if try await store.hasHeartbeat(host.name) { return true }
+      }
+      return false
+    }
+    guard isServing == true else { return }
+    try directory.updateRestoreConflict {
+      $0.observeServing(uptime: .seconds(uptime), restore: restore, now: Machine.wallTime())
+    }
+  }
+}

@@ -1,0 +1,85 @@
+public import Base
+public import JSON
+
+/// One server's record of a conflict between a restored cluster and its original.
+///
+/// An original that has served since the restore has data and workloads that the copy lacks, so it
+/// keeps running, and both clusters report the conflict. Any other original stops. To serve means
+/// to have a quorum and a connected node.
+public struct RestoreConflict: Hashable, Sendable {
+  /// When this host last restored a backup.
+  public var restored: WallTime?
+  /// When this host last saw its cluster serve.
+  public var lastServed: WallTime?
+  /// The restored host because of which this host must not start.
+  public var replacedBy: IPv4Address?
+  private var other: IPv4Address?
+  private var otherSeen: WallTime?
+
+  /// A cluster that has started after the restore gets this long to receive the notice. It may
+  /// reach a quorum sooner, but that does not count as serving.
+  public static let startupPeriod = Duration.seconds(30)
+  private static let sightingValidity = Duration.seconds(30)
+
+  public init(_ json: JSONValue? = .none) {
+    func time(_ name: String) -> WallTime? { json?[name]?.string.flatMap { WallTime(rfc3339: $0) } }
+    func address(_ name: String) -> IPv4Address? { json?[name]?.string.flatMap { IPv4Address($0) } }
+    (restored, lastServed, otherSeen) = (time("restored"), time("lastServed"), time("otherSeen"))
+    (replacedBy, other) = (address("replacedBy"), address("other"))
+  }
+
+  public var json: JSONValue {
+    [
+      "restored": .optional(restored?.rfc3339), "lastServed": .optional(lastServed?.rfc3339),
+      "replacedBy": .optional(replacedBy?.description), "other": .optional(other?.description),
+      "otherSeen": .optional(otherSeen?.rfc3339),
+    ]
+  }
+
+  // MARK: - The restored cluster
+
+  /// The seconds since the restore. Hosts exchange an age, because their clocks can differ.
+  public func restoreAge(at now: WallTime) -> Int64? {
+    restored.map { (now.milliseconds - $0.milliseconds) / 1000 }
+  }
+
+  // MARK: - The original
+
+  /// Returns the time of another host's restore. A restore of unknown age counts as very old.
+  public static func restoreTime(age: Int64?, now: WallTime) -> WallTime {
+    guard let age, (0..<1 << 40).contains(age) else { return WallTime(milliseconds: 0) }
+    return WallTime(milliseconds: now.milliseconds - age * 1000)
+  }
+
+  /// Whether this host keeps running beside a cluster that was restored at `restore`.
+  public func hasServed(since restore: WallTime, bug: LifecycleBug? = nil) -> Bool {
+    !bug.is(.restoreStopsServingCluster) && lastServed.map { $0 >= restore } == true
+  }
+
+  /// Records that the cluster has a quorum and a connected node. `uptime` is that of the server
+  /// that has been running for the longest time.
+  public mutating func observeServing(uptime: Duration, restore: WallTime?, now: WallTime) {
+    let age = restore.map { Duration.milliseconds(now.milliseconds - $0.milliseconds) }
+    if uptime >= min(age ?? Self.startupPeriod, Self.startupPeriod) { lastServed = now }
+  }
+
+  /// Records the user's decision to run this host despite all earlier restores.
+  public mutating func ignoreRestore(now: WallTime) { (replacedBy, lastServed) = (nil, now) }
+
+  // MARK: - Both
+
+  /// Records that the other cluster is running. Most calls change nothing, to save disk writes.
+  public mutating func observeOther(at address: IPv4Address, now: WallTime) {
+    if !wasOtherSeen(within: Self.sightingValidity / 3, now) { (other, otherSeen) = (address, now) }
+  }
+
+  /// Returns a host of the other cluster, if that is still running.
+  public func otherCluster(at now: WallTime) -> IPv4Address? {
+    wasOtherSeen(within: Self.sightingValidity, now) ? other : nil
+  }
+
+  private func wasOtherSeen(within duration: Duration, _ now: WallTime) -> Bool {
+    otherSeen.map { (0..<duration.milliseconds).contains(now.milliseconds - $0.milliseconds) }
+      == true
+  }
+}

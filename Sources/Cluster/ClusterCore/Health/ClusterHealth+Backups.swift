@@ -1,0 +1,73 @@
+import Base
+
+/// The health checks of backups and restores.
+extension ClusterHealth {
+  /// The records of the current hosts whose schedule is on.
+  var scheduledBackups: [BackupRecord] {
+    let names = Set(snapshot.hosts.map(\.name))
+    return (snapshot.backups ?? []).filter { $0.interval != nil && names.contains($0.host) }
+  }
+
+  var lastBackup: (host: String, success: BackupRecord.Success)? {
+    (snapshot.backups ?? []).compactMap { record in record.lastSuccess.map { (record.host, $0) } }
+      .max { $0.1.time < $1.1.time }
+  }
+
+  func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
+
+  var incompleteBackup: [Finding] {
+    let last = scheduledBackups.compactMap(\.lastSuccess).max { $0.time < $1.time }
+    guard let omitted = last?.omittedVolumes else { return [] }
+    return [
+      Finding(
+        .backupIncomplete, omitted.message(about: "the last scheduled backup"),
+        fix: OmittedVolumes.fix + "\nthen run 'keelson backups run' on a control plane host")
+    ]
+  }
+
+  var backupFindings: [Finding] {
+    let fix = "fix the cause, then run 'keelson backups run' on that host"
+    let failures = scheduledBackups.compactMap { record in
+      record.lastFailure.map {
+        Finding(
+          .backupFailed, host: record.host,
+          "the scheduled backup on \(record.host) failed \(Units.duration(seconds: age(of: $0.time)))"
+            + " ago: \($0.message)", fix: fix)
+      }
+    }
+    guard let interval = scheduledBackups.compactMap({ $0.interval?.components.seconds }).min(),
+      let since = scheduledBackups.map(\.since).min()
+    else { return failures }
+    let missing = age(of: max(lastBackup?.success.time ?? since, since))
+    // A host that has just started needs time to make up for a missed backup.
+    let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
+    }
+    .compactMap { $0.report?.uptimeSeconds }.max()
+    guard (missing - 60) / 2 > interval, uptime ?? .max > 600 else {
+      return failures
+    }
+    return failures + [
+      Finding(
+        .backupTooOld,
+        "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
+          + "every \(Units.duration(seconds: interval))",
+        fix:
+          "run 'keelson backups run' on \(scheduledBackups.map(\.host).joined(separator: ", ")), "
+          + "and see 'keelson help scheduled-backups'")
+    ]
+  }
+
+  var duplicateCluster: [Finding] {
+    guard let other = snapshot.hosts.compactMap({ $0.report?.otherCluster }).min() else {
+      return []
+    }
+    return [
+      Finding(
+        .duplicateCluster,
+        "a restore has created two clusters with the same keys and workloads; the other one is "
+          + "running on \(other)",
+        fix: "run 'keelson down' on the store and control plane hosts of the cluster that you do "
+          + "not want to keep; see 'keelson help backups'")
+    ]
+  }
+}
