@@ -44,7 +44,9 @@ struct ClusterRestore {
     let store = RestoredStore(
       archive: archive, plan: target.plan, directory: directory, steps: steps)
     observed.isMultiHost = target.hosts != nil
-    observed.respondingHosts = try await respondingHosts(of: target, isNewHost: observed.isNewHost)
+    let preflight = RestorePreflight(
+      archive: archive, target: target, directory: directory, loop: loop)
+    observed.respondingHosts = try await preflight.respondingHosts(isNewHost: observed.isNewHost)
     observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
@@ -52,7 +54,8 @@ struct ClusterRestore {
       target.source.members.isEmpty && present?.members.isEmpty != false && !store.isEncrypted
       && !values.boolean("allow-unencrypted")
     let planned = try RestorePlan.steps(for: observed)
-    if present == nil { try checkHost(for: target) }
+    if present == nil { try preflight.checkHost() }
+    if observed.isNewHost, planned.contains(.installFiles) { try preflight.checkAPIAddress() }
     for warning in target.warnings { complain("Warning: \(warning)") }
     for step in planned {
       try await perform(step, target: target, store: store, present: present, lock: lock)
@@ -103,49 +106,6 @@ struct ClusterRestore {
       throw CommandError(
         failure.message,
         advice: "reboot or stop the cluster's processes, delete that file, and restore again")
-    }
-  }
-
-  private func checkHost(for target: RestoreTarget) throws {
-    guard target.hosts == nil else {
-      let node = target.oldHosts.first { !$0.roles.isServer }
-      return try HostPreflight(plan: target.plan, folder: directory).run(towards: node?.address)
-    }
-    if let used = target.plan.listeners.first(where: { !Socket.isFree($0.port, at: .loopbackV4) }) {
-      throw CommandError(
-        "cannot restore \(archive.name): port \(used.port), required by \(used.process), is in use",
-        advice: "stop the process that uses the port, such as the cluster that was backed up")
-    }
-  }
-
-  /// Connects to the servers that the restore replaces. Nothing is sent.
-  private func respondingHosts(of target: RestoreTarget, isNewHost: Bool) async throws -> [String] {
-    var responding: Set<String> = []
-    for host in target.oldHosts where host.address != target.hosts?.own.address {
-      let port: UInt16? =
-        host.roles.contains(.store)
-        ? ClusterPlan.Member(of: host).peerPort
-        : isNewHost && host.roles.isServer ? Membership.apiPort : nil
-      if let port, try await acceptsConnections(host.address, port: port) {
-        responding.insert("\(host.name) (\(host.address))")
-      }
-    }
-    return responding.sorted()
-  }
-
-  private func acceptsConnections(_ address: IPv4Address, port: UInt16) async throws -> Bool {
-    // Long enough for one retransmission of the first packet.
-    let deadline = Machine.now() + .milliseconds(1500)
-    do {
-      let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: port))
-      while Machine.now() < deadline {
-        try await loop.sleep(for: .milliseconds(20))
-        try socket.pendingError()
-        if (try? socket.peerAddress()) != nil { return true }
-      }
-      return false
-    } catch is Errno {
-      return false
     }
   }
 

@@ -127,7 +127,7 @@ struct HostPreflight {
     return try lacks + routerProblems(peer)
   }
 
-  private func routerProblems(_ peer: IPv4Address?) throws -> [String] {
+  func routerProblems(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
     var kernel = try NetlinkSocket(.route)
     var lacks: [String] = []

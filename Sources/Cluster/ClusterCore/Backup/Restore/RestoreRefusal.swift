@@ -7,6 +7,7 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
   case otherKind(isMultiHost: Bool)
   case clockIsBehind(created: WallTime)
   case serversRespond([String])
+  case apiAddressInUse(IPv4Address)
   case diskIsFull(requiredBytes: UInt64, available: UInt64)
   case hostWasRemoved(String)
   /// The new host has the name or the address of this host, which stays in the cluster.
@@ -25,6 +26,8 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
     case .serversRespond(let hosts):
       "the old cluster is still running on \(hosts.joined(separator: ", ")), "
         + "so a restore would create a second cluster with the same keys"
+    case .apiAddressInUse(let address):
+      "another host uses the API virtual IP \(address), so the old cluster may still be running"
     case .diskIsFull(let required, let available):
       "\((required >> 20) + 1) MiB of disk space are required, but \(available >> 20) MiB are free"
     case .hostWasRemoved(let name): "the host \(name) was removed from the cluster"
@@ -45,6 +48,7 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
     case .clockIsBehind: "correct the clock"
     case .serversRespond:
       "run 'keelson down' on each of these hosts; if another program is responding, use --force"
+    case .apiAddressInUse: "stop that host, or set --api-address to another address or to none"
     case .diskIsFull: "free up disk space, or choose another --dir"
     case .hostWasRemoved: "run 'keelson reset --force' first (volumes are kept)"
     case .conflict: "use a different --name or --address; to replace that node, use both of its own"

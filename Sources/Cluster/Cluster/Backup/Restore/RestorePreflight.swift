@@ -1,0 +1,87 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import Netlink
+
+/// The checks of the host and its network before a restore changes anything.
+struct RestorePreflight {
+  let archive: BackupArchive
+  let target: RestoreTarget
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  func checkHost() throws {
+    guard target.hosts != nil else { return try checkPorts() }
+    let preflight = HostPreflight(plan: target.plan, folder: directory)
+    try preflight.run(towards: nil)
+    // After the loss of a site, these nodes no longer exist.
+    let distant = try target.oldHosts.filter {
+      try !$0.roles.isServer && !preflight.routerProblems($0.address).isEmpty
+    }
+    guard !distant.isEmpty else { return }
+    complain(
+      "Warning: pods on this host cannot reach pods on \(distant.map(\.name).joined(separator: ", "))"
+        + ", because a router is between them; move each of these nodes to this subnet, or run "
+        + "'keelson hosts remove NAME' if it is lost")
+  }
+
+  private func checkPorts() throws {
+    if let used = target.plan.listeners.first(where: { !Socket.isFree($0.port, at: .loopbackV4) }) {
+      throw CommandError(
+        "cannot restore \(archive.name): port \(used.port), required by \(used.process), is in use",
+        advice: "stop the process that uses the port, such as the cluster that was backed up")
+    }
+  }
+
+  /// Throws if another host has the API virtual IP. ARP also finds a host behind an IP firewall.
+  func checkAPIAddress() throws {
+    guard let held = target.plan.membership.flatMap(HeldAddress.init),
+      case let link = try held.link(), link.hardwareAddress.count == 6
+    else { return }
+    let probeLoop = try EventLoop()
+    var isUsed = false
+    let detector = try AddressConflictDetector(held.address, on: link, loop: probeLoop) {
+      isUsed = true
+    }
+    defer { detector.close() }
+    // This outlasts a move of the address between two hosts.
+    for _ in 0..<8 where !isUsed {
+      detector.probe()
+      _ = probeLoop.run(atMost: .milliseconds(250)) { isUsed }
+    }
+    if isUsed { throw RestoreRefusal.apiAddressInUse(held.address) }
+  }
+
+  /// Connects to the servers that the restore replaces. Nothing is sent.
+  func respondingHosts(isNewHost: Bool) async throws -> [String] {
+    var responding: Set<String> = []
+    for host in target.oldHosts where host.address != target.hosts?.own.address {
+      let port: UInt16? =
+        host.roles.contains(.store)
+        ? ClusterPlan.Member(of: host).peerPort
+        : isNewHost && host.roles.isServer ? Membership.apiPort : nil
+      if let port, try await acceptsConnections(host.address, port: port) {
+        responding.insert("\(host.name) (\(host.address))")
+      }
+    }
+    return responding.sorted()
+  }
+
+  private func acceptsConnections(_ address: IPv4Address, port: UInt16) async throws -> Bool {
+    // Long enough for one retransmission of the first packet.
+    let deadline = Machine.now() + .milliseconds(1500)
+    do {
+      let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: port))
+      while Machine.now() < deadline {
+        try await loop.sleep(for: .milliseconds(20))
+        try socket.pendingError()
+        if (try? socket.peerAddress()) != nil { return true }
+      }
+      return false
+    } catch is Errno {
+      return false
+    }
+  }
+}

@@ -1,0 +1,59 @@
+"""Restores beside a running cluster and at another site."""
+
+import lab
+from machines import API_ADDRESS, Writer
+from test_backups import DIRECTORY, Case, findings, read, write
+from test_lifecycle import is_stopped
+
+
+class Trial(Case):
+    def prepare(self, flags=""):
+        production, spare = self.machines("c1", "spare")
+        production.run(f"keelson init {flags}; keelson backup /backup.tar; keelson store put newest write")
+        write(spare, "/backup.tar", read(production, "/backup.tar"))
+        return production, spare
+
+    @lab.slow(45)
+    def test_production_keeps_running_when_the_firewall_opens(self):
+        production, spare = self.prepare(f"--api-address {API_ADDRESS}")
+        with Writer(production) as writer:
+            with spare.partitioned([production]):
+                spare.run("keelson restore /backup.tar --api-address none")
+            for host in production, spare:
+                lab.until(lambda host=host: "DuplicateCluster" in findings(host) or is_stopped(production), host.logs)
+            self.assertEqual(findings(production), ["DuplicateCluster"])
+            writer.goes_on()
+        production.power_off()
+        production.power_on()
+        production.run("keelson up")
+        state = production.disk / "run/restore-conflict.json"
+        before = state.read_text()
+        lab.until(lambda: state.read_text() != before, "a notice after the reboot")
+        stored = production.kubectl("get", "configmaps", "-oname").replace("configmap/", "").split()
+        self.assertLessEqual(set(writer.acknowledged), set(stored))
+        self.assertEqual(production.run("keelson up > /dev/null; keelson store get newest --print-value-only"), "write\n")
+
+    @lab.slow(20)
+    def test_a_copy_does_not_take_a_virtual_ip_that_is_in_use(self):
+        production, spare = self.prepare(f"--api-address {API_ADDRESS}")
+        lab.until(production.is_sound, production.logs)
+        with spare.partitioned([production]):
+            self.assertIn(f"uses the API virtual IP {API_ADDRESS}", spare.fails("keelson restore /backup.tar --force"))
+        spare.run(f"test ! -e {DIRECTORY}/cluster.json")
+
+
+class OtherSite(Case):
+    @lab.slow(30)
+    def test_a_lost_worker_in_another_subnet_does_not_prevent_a_restore(self):
+        control, node, new = self.machines("c1", "n1", "new")
+        control.run(f"keelson init --api-address {API_ADDRESS}")
+        node.join(control)
+        control.run("keelson store put saved 1; keelson backup /backup.tar")
+        write(new, "/backup.tar", read(control, "/backup.tar"))
+        for host in control, node:
+            host.power_off()
+        new.run("ip address flush eth0; ip address add 10.60.0.1/24 dev eth0; ip route add default via 10.60.0.254")
+        self.assertIn("cannot reach pods on n1", new.run("keelson restore /backup.tar --api-address 10.60.0.100 2>&1"))
+        new.run("keelson hosts remove n1 --force")
+        lab.until(lambda: not findings(new), lambda: findings(new))
+        self.assertEqual(new.run("keelson store get saved --print-value-only"), "1\n")
