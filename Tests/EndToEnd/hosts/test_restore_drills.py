@@ -2,8 +2,11 @@
 
 import lab
 from machines import API_ADDRESS, Writer
-from test_backups import DIRECTORY, Case, findings, read, write
+from test_backups import DIRECTORY, Case, findings, read, untar, with_checksums, write
 from test_lifecycle import is_stopped
+
+POLICY = b"{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}\n"
+AUDIT = "--apiserver-flag audit-policy-file=/etc/policy.yaml --apiserver-flag audit-log-path=/var/log/audit.log"
 
 
 class Trial(Case):
@@ -57,3 +60,18 @@ class OtherSite(Case):
         new.run("keelson hosts remove n1 --force")
         lab.until(lambda: not findings(new), lambda: findings(new))
         self.assertEqual(new.run("keelson store get saved --print-value-only"), "1\n")
+
+    @lab.slow(25)
+    def test_files_that_flags_name_are_restored_or_required_first(self):
+        old, new = self.machines("old", "new")
+        write(old, "/etc/policy.yaml", POLICY)
+        old.run(f"keelson init {AUDIT}; keelson backup /backup.tar")
+        files = untar(read(old, "/backup.tar"))
+        old.power_off()
+        write(new, "/backup.tar", with_checksums({name: data for name, data in files.items() if data != POLICY}))
+        self.assertIn("/etc/policy.yaml (--audit-policy-file)", new.fails("keelson restore /backup.tar"))
+        self.assertFalse((new.disk / "cluster.json").exists())
+        write(new, "/backup.tar", with_checksums(files))
+        new.run("keelson restore /backup.tar")
+        new.kubectl("create", "configmap", "audited")
+        lab.until(lambda: b"audited" in read(new, "/var/log/audit.log"), "the audit event")

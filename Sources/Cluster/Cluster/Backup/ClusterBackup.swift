@@ -110,6 +110,14 @@ struct ClusterBackup {
         if error != .notFound { throw CommandError("cannot back up \(path): \(error)") }
       }
     }
+    files.removeAll { $0.name.hasPrefix(bytes: FlagFile.entryPrefix) }
+    for file in FlagFile.all(of: plan) {
+      do throws(Errno) {
+        files.append((file.entry, try Files.read(file.path)))
+      } catch {
+        complain("Warning: cannot back up \(file.path), which --\(file.flag) names: \(error)")
+      }
+    }
     let names = Set(files.map(\.name))
     if let missing = plan.filesRequiredInBackup.first(where: { !names.contains($0) }) {
       throw CommandError(

@@ -54,6 +54,7 @@ struct ClusterRestore {
       target.source.members.isEmpty && present?.members.isEmpty != false && !store.isEncrypted
       && !values.boolean("allow-unencrypted")
     let planned = try RestorePlan.steps(for: observed)
+    try preflight.checkFlagFiles()
     if present == nil { try preflight.checkHost() }
     if observed.isNewHost, planned.contains(.installFiles) { try preflight.checkAPIAddress() }
     for warning in target.warnings { complain("Warning: \(warning)") }

@@ -27,6 +27,16 @@ struct RestorePreflight {
         + "'keelson hosts remove NAME' if it is lost")
   }
 
+  /// A component would fail to start without the files that its flags name.
+  func checkFlagFiles() throws {
+    let missing = archive.missingFlagFiles(of: target.plan).filter { !Files.exists($0.path) }
+    guard !missing.isEmpty else { return }
+    throw CommandError(
+      "cannot restore \(archive.name): neither the backup nor this host has "
+        + missing.map { "\($0.path) (--\($0.flag))" }.joined(separator: ", "),
+      advice: "create each file, then run the command again")
+  }
+
   private func checkPorts() throws {
     if let used = target.plan.listeners.first(where: { !Socket.isFree($0.port, at: .loopbackV4) }) {
       throw CommandError(

@@ -20,13 +20,22 @@ struct RestoredFiles {
     if !Files.exists(directory.clusterFile) { try moveKeysAside() }
     let generated = ["cluster.json", "servers.json", "pki/host-history.json"]
     for (name, contents) in archive.clusterFiles.sorted(by: { $0.key < $1.key })
-    where !generated.contains(name) {
+    where !generated.contains(name) && !name.hasPrefix(bytes: FlagFile.entryPrefix) {
       let path = "\(directory.path)/\(name)"
       if !Files.exists(path) {
         let isPublic = name.hasSuffix(bytes: ".crt") || name.hasSuffix(bytes: ".pub")
         try Files.update(path, to: contents, mode: isPublic ? 0o644 : 0o600)
       } else if name.hasSuffix(bytes: ".yaml"), try Files.read(path) != contents {
         steps.done("settings", "kept \(path), which differs from the backup")
+      }
+    }
+    for file in FlagFile.all(of: target.plan) {
+      guard let contents = archive.clusterFiles[file.entry] else { continue }
+      if !Files.exists(file.path) {
+        try Files.update(file.path, to: contents)
+        steps.done("settings", "restored \(file.path) for --\(file.flag)")
+      } else if (try? Files.read(file.path)) != contents {
+        steps.done("settings", "kept \(file.path), which differs from the backup")
       }
     }
     if let hosts = target.hosts {

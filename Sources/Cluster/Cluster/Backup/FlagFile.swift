@@ -1,0 +1,34 @@
+import Base
+
+/// A configuration file that one of the user's flags names, such as an audit policy.
+struct FlagFile {
+  let flag: String
+  let path: String
+
+  /// Earlier releases, which a rollback may need, accept unknown entries only in `pki`.
+  static let entryPrefix = "pki/flag."
+  private static let flags = [
+    "audit-policy-file", "oidc-ca-file", "oidc-jwks-file", "resolv-conf",
+    "image-credential-provider-config",
+  ]
+
+  /// The name of the file's copy among the cluster files of a backup.
+  var entry: String { Self.entryPrefix + flag }
+
+  static func all(of plan: ClusterPlan) -> [FlagFile] {
+    let given = plan.apiServerFlags + (plan.nodes.isEmpty ? [] : plan.nodeSettings.agentFlags)
+    return flags.compactMap { flag in
+      guard let path = given.compactMap({ $0.removingPrefix("--\(flag)=") }).last,
+        path.hasPrefix(bytes: "/")
+      else { return nil }
+      return FlagFile(flag: flag, path: String(path))
+    }
+  }
+}
+
+extension BackupArchive {
+  /// The files that the flags of `plan` name, and that this backup lacks.
+  func missingFlagFiles(of plan: ClusterPlan) -> [FlagFile] {
+    FlagFile.all(of: plan).filter { clusterFiles[$0.entry] == nil }
+  }
+}
