@@ -81,8 +81,7 @@ class Faults(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@lab.slow(60)
-class Storage(Case):
+class ProxiedCase(Case):
     def proxy(self, host):
         proxy = self.enterContext(http.server.ThreadingHTTPServer((machines.OWN_ADDRESS, 9001), Faults))
         proxy.fault = lambda *_: None
@@ -91,6 +90,9 @@ class Storage(Case):
         host.environment["AWS_ENDPOINT_URL"] = f"http://{machines.OWN_ADDRESS}:9001"
         return proxy
 
+
+@lab.slow(60)
+class Storage(ProxiedCase):
     def test_large_uploads_are_retried_verified_and_aborted(self):
         host, = self.machines("m1")
         proxy, seen = self.proxy(host), set()
@@ -138,6 +140,22 @@ class Storage(Case):
         self.assertEqual(scheduled.files(host), local)
         self.assertEqual(scheduled.record(host, "localhost")["lastSuccess"]["location"], f"s3://bucket/p/{local[-1]}")
         self.assertNotIn("backup-secret", said + host.run(f"cat {test_backups.DIRECTORY}/logs/*"))
+
+
+@lab.slow(30)
+class Providers(ProxiedCase):
+    def store(self):
+        host, = self.machines("m1")
+        host.run("keelson store up --members 1")
+        return host
+
+    def test_the_newest_backup_is_restored_whatever_the_order_of_the_uploads(self):
+        host = self.store()
+        for year in 2025, 2024:
+            host.run(f"keelson store put year {year}; keelson backup s3://bucket/keelson-{year}0101T000000Z.tar")
+        host.run("keelson restore s3://bucket/ --yes")
+        self.assertEqual(host.run("keelson store get year --print-value-only"), "2025\n")
+        self.assertRegex(host.run("keelson backups list s3://bucket/"), "2024-01-01T.*\n2025-01-01T")
 
 
 @lab.slow(120)
@@ -198,5 +216,5 @@ class Drill(Case):
 
 
 if __name__ == "__main__":
-    names = [f"s3_backups.{name}" for name in sys.argv[1:] or ["Storage", "Drill"]]
+    names = [f"s3_backups.{name}" for name in sys.argv[1:] or ["Storage", "Providers", "Drill"]]
     sys.exit(machines.main(lambda: lab.run_tests(names, str(machines.HERE))))

@@ -75,19 +75,26 @@ struct S3Backup {
     }
   }
 
-  /// The server's clock decides, because the clocks of the hosts can differ.
   private func newest() throws -> S3Location {
     let formats = [BackupSeries.Format.archive, .encryptedArchive]
     let backups = try client.list(location).filter { object in
       formats.contains { object.key.hasSuffix(bytes: $0.rawValue) }
     }
-    guard let newest = backups.max(by: { ($0.modified, $0.key) < ($1.modified, $1.key) }) else {
+    func rank(_ object: S3Listing.Object) -> (WallTime, WallTime, String) {
+      (.created(backupName: object.key, modified: object.modified), object.modified, object.key)
+    }
+    guard let newest = backups.max(by: { rank($0) < rank($1) }) else {
       throw CommandError(
         "cannot find a backup in \(location): no object's name ends with .tar or .tar.enc",
         advice: "check the prefix with 'keelson backups list \(location)'")
     }
     var found = location
     found.key = newest.key
+    if backups.count > 1, WallTime(backupName: newest.key) == nil {
+      complain(
+        "Warning: \(found) has no time in its name, and was chosen by the time of its upload; "
+          + "if it is a copy of an older backup, name another object")
+    }
     return found
   }
 }

@@ -39,9 +39,10 @@ struct BackupList {
 
   func show() {
     guard !entries.isEmpty else { return isComplete ? complain("No backups found.") : () }
-    let rows = entries.sorted { ($0.modified, $0.location) < ($1.modified, $1.location) }.map {
-      [$0.modified.rfc3339, mebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
-    }
+    let rows = entries.map {
+      let created = WallTime.created(backupName: $0.location, modified: $0.modified)
+      return [created.rfc3339, mebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
+    }.sorted { ($0[0], $0[2]) < ($1[0], $1[2]) }
     say(TextTable.kubectl.text([["CREATED", "SIZE", "LOCATION"]] + rows), terminator: "")
   }
 

@@ -18,3 +18,18 @@ extension WallTime {
     self = time
   }
 }
+
+extension WallTime {
+  /// Reads the time at the end of a backup's name, such as `keelson-20260131T120000Z.tar`.
+  public init?(backupName name: String) {
+    let stems = BackupSeries.Format.allCases.compactMap { name.removingSuffix($0.rawValue) }
+    guard let time = stems.first?.split(atLast: "-")?.after else { return nil }
+    self.init(basicFormat: String(time))
+  }
+
+  /// Returns when a backup was taken. A copy has a later modification time, and a host with a
+  /// wrong clock can put a future time in the name.
+  public static func created(backupName name: String, modified: WallTime) -> WallTime {
+    min(WallTime(backupName: name) ?? modified, modified)
+  }
+}
