@@ -57,7 +57,7 @@ class Case(test_backups.Case):
 
 
 class Faults(http.server.BaseHTTPRequestHandler):
-    """Forwards requests to MinIO. `server.fault` returns a status to send instead, or "corrupt"."""
+    """Forwards requests to MinIO. `server.fault` returns a status to send instead, "corrupt" or "cut"."""
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
@@ -73,6 +73,8 @@ class Faults(http.server.BaseHTTPRequestHandler):
         self.send_header("etag", response.getheader("etag", ""))
         self.send_header("content-length", str(len(contents)))
         self.end_headers()
+        if fault == "cut":
+            return self.wfile.write(contents[:4000])
         return self.wfile.write(contents[:-1] + b"x" if fault == "corrupt" else contents)
 
     do_GET = do_PUT = do_POST = do_DELETE = forward
@@ -156,6 +158,18 @@ class Providers(ProxiedCase):
         host.run("keelson restore s3://bucket/ --yes")
         self.assertEqual(host.run("keelson store get year --print-value-only"), "2025\n")
         self.assertRegex(host.run("keelson backups list s3://bucket/"), "2024-01-01T.*\n2025-01-01T")
+
+    def test_a_backup_outlasts_a_period_of_errors(self):
+        host, errors = self.store(), [503] * 6
+        self.proxy(host).fault = lambda method, _: errors.pop() if errors and method == "PUT" else None
+        host.run("keelson backup s3://bucket/a.tar")
+        self.assertEqual((errors, self.keys()), ([], ["a.tar"]))
+
+    def test_downloads_resume(self):
+        host = self.store()
+        self.proxy(host).fault = lambda *request: "cut" if request == ("GET", "/bucket/a.tar") else None
+        host.run("keelson backup s3://bucket/a.tar; keelson backup --verify s3://bucket/a.tar")
+        self.assertGreater(len(self.curl("/a.tar", text=False).stdout), 5 * 4000)
 
 
 @lab.slow(120)

@@ -17,15 +17,13 @@ extension S3Client {
       try put(path, at: location, steps: steps)
     }
     let actual = try explaining("verify \(location) after the upload") {
-      try send(S3Request("GET", location)) { response in
-        let digest = Digest(.sha256)
-        var progress = BackupProgress("verifying upload", steps: steps)
-        while let part = try response.connection.read() {
-          digest.update(part)
-          progress.add(part.count)
-        }
-        return digest.finish()
+      let digest = Digest(.sha256)
+      var progress = BackupProgress("verifying upload", steps: steps)
+      try read(location) { part in
+        digest.update(part)
+        progress.add(part.count)
       }
+      return digest.finish()
     }
     if actual == expected {
       steps?.done("s3", "uploaded and verified \(location)")
@@ -41,14 +39,12 @@ extension S3Client {
   func download(_ location: S3Location, to path: String, in directory: String, steps: Steps?) throws
   {
     try explaining("download \(location)") {
-      try send(S3Request("GET", location)) { response in
-        let file = try Files.open(path, [.write, .create, .truncate])
-        var progress = BackupProgress("downloading", steps: steps)
-        while let part = try response.connection.read() {
-          try BackupReserve.check(writing: part.count, to: directory)
-          try file.write(part)
-          progress.add(part.count)
-        }
+      let file = try Files.open(path, [.write, .create, .truncate])
+      var progress = BackupProgress("downloading", steps: steps)
+      try read(location) { part in
+        try BackupReserve.check(writing: part.count, to: directory)
+        try file.write(part)
+        progress.add(part.count)
       }
     }
   }

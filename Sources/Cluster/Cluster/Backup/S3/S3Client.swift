@@ -16,6 +16,7 @@ struct S3Client {
   private let connections: RegistryConnections
   private let proxies = ProxySettings(environment: Machine.environmentValue)
   private let authority: MemoryFile?
+  private let hasResponded = Guarded(false)
 
   /// An error response of the server.
   struct Rejection: Error {
@@ -37,7 +38,9 @@ struct S3Client {
     }
   }
 
-  private static let attemptsMax = 5
+  /// An endpoint that has never responded is probably wrong, and the user is waiting.
+  private static let firstContactAttemptsMax = 5
+  private static let retryPeriod = Duration.seconds(300)
   private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))
   /// It also limits the time for sending one part.
   private static let timeout = Duration.seconds(120)
@@ -50,34 +53,63 @@ struct S3Client {
       trustedFile: authority.map { $0.descriptor.procPath }, timeout: Self.timeout)
   }
 
-  /// Passes a successful response to `read`, which runs again if the request is retried.
-  func send<Value>(
-    _ request: S3Request, read: (RegistryConnections.Response) throws -> Value
-  ) throws -> Value {
-    var random = PRNG(seed: Machine.randomWord())
-    var failures = 0
-    while true {
-      do {
-        return try sendOnce(request, read: read)
-      } catch {
-        failures += 1
-        guard failures < Self.attemptsMax, Self.isTemporary(error) else { throw error }
-        let delay = Self.backoff.delay(afterFailures: failures, random: &random)
-        _ = try EventLoop().run(atMost: delay) { false }
+  /// Returns the response's header fields and body.
+  @discardableResult
+  func send(_ request: S3Request) throws -> (fields: HeaderFields, body: Bytes) {
+    try retrying { _ in
+      try sendOnce(request) { response in
+        let body = try Self.body(of: response)
+        // CompleteMultipartUpload can fail after it has sent the status 200.
+        if let error = S3Document(body).elements("Error").first {
+          throw Rejection(status: Int(response.status.rawValue), document: error)
+        }
+        return (response.fields, body)
       }
     }
   }
 
-  /// Returns the response's header fields and body.
-  @discardableResult
-  func send(_ request: S3Request) throws -> (fields: HeaderFields, body: Bytes) {
-    try send(request) { response in
-      let body = try Self.body(of: response)
-      // CompleteMultipartUpload can fail after it has sent the status 200.
-      if let error = S3Document(body).elements("Error").first {
-        throw Rejection(status: Int(response.status.rawValue), document: error)
+  /// Passes each byte of an object to `write` once. An interrupted transfer resumes where it ended.
+  func read(_ location: S3Location, write: (Bytes) throws -> Void) throws {
+    var tag: Bytes?
+    try retrying { offset in
+      try sendOnce(S3Request("GET", location), from: offset) { response in
+        guard offset == 0 || response.fields["etag"] == tag else {
+          throw CommandError(
+            "\(location) changed while it was being read", advice: "run the command again")
+        }
+        tag = response.fields["etag"]
+        // A server may ignore the range.
+        var repeated = response.status.rawValue == 206 ? 0 : offset
+        while let part = try response.connection.read() {
+          let new = part.dropFirst(min(repeated, part.count))
+          repeated -= part.count - new.count
+          try write(new)
+          offset += new.count
+        }
       }
-      return (response.fields, body)
+    }
+  }
+
+  /// Repeats `attempt` after temporary failures. The limits start again when it has made progress.
+  private func retrying<Value>(_ attempt: (_ progress: inout Int) throws -> Value) throws -> Value {
+    var random = PRNG(seed: Machine.randomWord())
+    var (progress, failures, since) = (0, 0, Machine.now())
+    while true {
+      let before = progress
+      do {
+        return try attempt(&progress)
+      } catch {
+        if progress > before { (failures, since) = (0, Machine.now()) }
+        failures += 1
+        guard Self.isTemporary(error), Machine.now() - since < Self.retryPeriod,
+          failures < Self.firstContactAttemptsMax || hasResponded.with({ $0 })
+        else { throw error }
+        if failures == Self.firstContactAttemptsMax {
+          complain("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
+        }
+        let delay = Self.backoff.delay(afterFailures: failures, random: &random)
+        _ = try EventLoop().run(atMost: delay) { false }
+      }
     }
   }
 
@@ -98,15 +130,18 @@ struct S3Client {
     } catch let error as RegistryConnections.ProxyRefusal {
       throw CommandError("\(subject): the proxy responded with HTTP \(error.status.rawValue)")
     } catch let error as HTTPClientError {
-      throw CommandError(
-        "\(subject): \(error)", advice: "check --s3-endpoint, and --s3-ca-file for a private CA")
+      let advice =
+        hasResponded.with { $0 }
+        ? "check the network and the server"
+        : "check --s3-endpoint, and --s3-ca-file for a private CA"
+      throw CommandError("\(subject): \(error)", advice: advice)
     } catch {
       throw CommandError("\(subject): \(error)")
     }
   }
 
   private func sendOnce<Value>(
-    _ request: S3Request, read: (RegistryConnections.Response) throws -> Value
+    _ request: S3Request, from offset: Int = 0, read: (RegistryConnections.Response) throws -> Value
   ) throws -> Value {
     let url = try URL(access.endpoint + request.target)
     let signed = request.signedFields(host: url.authority, access: access, now: Machine.wallTime())
@@ -115,10 +150,12 @@ struct S3Client {
     }
     var fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
     for field in signed { fields.append(Bytes(field.name), Bytes(field.value)) }
+    if offset > 0 { fields.append("range", Bytes("bytes=\(offset)-")) }
     return try connections.send(
       Bytes(request.method), url, fields: fields, body: request.body,
       through: try proxies.proxy(for: url)
     ) { response in
+      hasResponded.with { $0 = true }
       let status = Int(response.status.rawValue)
       guard (200..<300).contains(status) else {
         throw Rejection(status: status, document: S3Document(try Self.body(of: response)))
