@@ -37,7 +37,8 @@ class Case(test_backups.Case):
         server = self.enterContext(subprocess.Popen(
             [MINIO, "server", "--quiet", "--address", ADDRESS, "--certs-dir", ".", "data"], cwd=self.directory,
             stdout=subprocess.DEVNULL, env=os.environ | {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password,
-                                                         "MINIO_UPDATE": "off", "MINIO_BROWSER": "off"}))
+                                                         "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
+                                                         "MINIO_DOMAIN": "s3.test"}))
         self.addCleanup(server.kill)
         lab.until(lambda: self.curl("", "-XPUT", check=False).returncode == 0, "MinIO")
 
@@ -57,13 +58,15 @@ class Case(test_backups.Case):
 
 
 class Faults(http.server.BaseHTTPRequestHandler):
-    """Forwards requests to MinIO. `server.fault` returns a status to send instead, "corrupt" or "cut"."""
+    """Forwards requests to MinIO. `server.fault` returns a status or a response to send instead, "corrupt" or "cut"."""
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
         fault = self.server.fault(self.command, self.path)
         if isinstance(fault, int):
             return self.send_error(fault)
+        if isinstance(fault, bytes):
+            return self.wfile.write(fault)
         connection = http.client.HTTPConnection(ADDRESS)
         connection.request(self.command, self.path, body, dict(self.headers))
         response = connection.getresponse()
@@ -170,6 +173,25 @@ class Providers(ProxiedCase):
         self.proxy(host).fault = lambda *request: "cut" if request == ("GET", "/bucket/a.tar") else None
         host.run("keelson backup s3://bucket/a.tar; keelson backup --verify s3://bucket/a.tar")
         self.assertGreater(len(self.curl("/a.tar", text=False).stdout), 5 * 4000)
+
+    def test_virtual_hosted_urls(self):
+        host, paths = self.store(), []
+        self.proxy(host).fault = lambda _, path: paths.append(path)
+        host.run(f"echo {machines.OWN_ADDRESS} bucket.s3.test > /etc/hosts"
+                 "; keelson backup s3://bucket/a.tar --s3-virtual-hosted --s3-endpoint http://s3.test:9001")
+        self.assertEqual((paths[-1], self.keys()), ("/a.tar", ["a.tar"]))
+        self.assertIn("DNS name", host.fails("keelson backups list s3://bucket --s3-virtual-hosted"))
+
+    def test_the_error_names_the_region_of_the_bucket(self):
+        host, = self.machines("m1")
+        self.proxy(host).fault = lambda *_: b"HTTP/1.0 301 Moved\r\nx-amz-bucket-region: eu-west-3\r\n\r\n"
+        self.assertIn("--s3-region eu-west-3", host.fails("keelson backups list s3://bucket"))
+
+    def test_a_session_token_is_saved_with_a_warning(self):
+        host, = self.machines("m1")
+        self.proxy(host).fault = lambda *_: b"HTTP/1.0 200 OK\r\n\r\n<IsTruncated>false</IsTruncated>"
+        self.assertIn("AWS_SESSION_TOKEN expires", host.run(
+            "keelson up --members 1; AWS_SESSION_TOKEN=x keelson backups config --schedule off --s3 s3://bucket 2>&1"))
 
 
 @lab.slow(120)

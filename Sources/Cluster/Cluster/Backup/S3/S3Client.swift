@@ -22,6 +22,8 @@ struct S3Client {
   struct Rejection: Error {
     let status: Int
     let document: S3Document
+    /// The bucket's region, if the response names it.
+    var region: String?
 
     var isTemporary: Bool {
       [408, 429, 500, 502, 503, 504].contains(status)
@@ -143,7 +145,7 @@ struct S3Client {
   private func sendOnce<Value>(
     _ request: S3Request, from offset: Int = 0, read: (RegistryConnections.Response) throws -> Value
   ) throws -> Value {
-    let url = try URL(access.endpoint + request.target)
+    let url = try URL(request.url(access))
     let signed = request.signedFields(host: url.authority, access: access, now: Machine.wallTime())
     {
       Digest.hash($0, .sha256)
@@ -158,7 +160,10 @@ struct S3Client {
       hasResponded.with { $0 = true }
       let status = Int(response.status.rawValue)
       guard (200..<300).contains(status) else {
-        throw Rejection(status: status, document: S3Document(try Self.body(of: response)))
+        let document = S3Document(try Self.body(of: response))
+        let region = response.fields["x-amz-bucket-region"]?.text ?? document["Region"]
+        throw Rejection(
+          status: status, document: document, region: region == access.region ? nil : region)
       }
       return try read(response)
     }
@@ -186,7 +191,10 @@ struct S3Client {
   }
 
   private static func advice(for error: Rejection) -> String {
-    switch error.document["Code"] {
+    if let region = error.region, [301, 307, 400].contains(error.status), S3Flags.isRegion(region) {
+      return "the bucket is in another region; use --s3-region \(region)"
+    }
+    return switch error.document["Code"] {
     case "InvalidAccessKeyId", "SignatureDoesNotMatch":
       "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
     case "ExpiredToken", "InvalidToken": "renew the credentials and AWS_SESSION_TOKEN"

@@ -7,7 +7,7 @@ import Linux
 /// The flags and AWS environment variables that select an S3 server. Credentials come only from the
 /// environment, because other users can read a command line.
 enum S3Flags {
-  static let names = ["s3-endpoint", "s3-region", "s3-ca-file"]
+  static let names = ["s3-endpoint", "s3-region", "s3-ca-file", "s3-virtual-hosted"]
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -18,6 +18,13 @@ enum S3Flags {
     flags.declare(
       "s3-ca-file", .text,
       help: "PEM CA bundle for verifying the S3 server (default $AWS_CA_BUNDLE)")
+    flags.declare(
+      "s3-virtual-hosted", .boolean, help: "use URLs such as BUCKET.HOST/KEY, not HOST/BUCKET/KEY")
+  }
+
+  static func isRegion(_ name: String) -> Bool {
+    (1...64).contains(name.utf8.count)
+      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
   }
 
   /// Returns nil if the argument is not an `s3://` URL.
@@ -45,14 +52,19 @@ enum S3Flags {
     }
     let region =
       values.givenText("s3-region") ?? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
-    guard region.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) })
-    else { throw BadFlag("--s3-region: expected a region name, such as us-east-1") }
+    guard isRegion(region) else {
+      throw BadFlag("--s3-region: expected a region name, such as us-east-1")
+    }
     let given =
       values.givenText("s3-endpoint") ?? variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
     var access = S3Access(
       endpoint: try endpoint(given ?? "s3.\(region).amazonaws.com"), region: region,
       accessKeyID: id, secretAccessKey: secret)
     access.sessionToken = token
+    access.isVirtualHosted = values.boolean("s3-virtual-hosted")
+    if access.isVirtualHosted, IPAddress(try URL(access.endpoint).host) != nil {
+      throw BadFlag("--s3-virtual-hosted requires an endpoint with a DNS name")
+    }
     access.certificateAuthority = try (values.givenText("s3-ca-file") ?? variable("AWS_CA_BUNDLE"))
       .map(certificates)
     return access

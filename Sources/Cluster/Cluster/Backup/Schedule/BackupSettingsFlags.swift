@@ -101,6 +101,11 @@ struct BackupSettingsFlags {
     }
     let access = try S3Flags.access(values)
     _ = try S3Client(access).list(location)
+    if access.sessionToken != nil {
+      complain(
+        "Warning: uploads will fail when AWS_SESSION_TOKEN expires, usually within hours; "
+          + "use permanent credentials")
+    }
     return BackupSettings.S3Destination(location: location, access: access)
   }
 }

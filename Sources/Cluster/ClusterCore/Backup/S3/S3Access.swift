@@ -10,6 +10,8 @@ public struct S3Access: Hashable, Sendable {
   public var sessionToken: String?
   /// PEM certificates that are trusted in addition to the system's.
   public var certificateAuthority: String?
+  /// Whether the bucket is named in the host of a URL instead of its path.
+  public var isVirtualHosted = false
 
   public init(endpoint: String, region: String, accessKeyID: String, secretAccessKey: String) {
     self.endpoint = endpoint
@@ -24,6 +26,7 @@ public struct S3Access: Hashable, Sendable {
       let id = json?["accessKeyID"]?.string, let secret = json?["secretAccessKey"]?.string
     else { return nil }
     self.init(endpoint: endpoint, region: region, accessKeyID: id, secretAccessKey: secret)
+    isVirtualHosted = json?["virtualHosted"]?.bool == true
     sessionToken = json?["sessionToken"]?.string
     certificateAuthority = json?["certificateAuthority"]?.string
   }
@@ -36,6 +39,7 @@ public struct S3Access: Hashable, Sendable {
     object["secretAccessKey"] = .string(secretAccessKey)
     object["sessionToken"] = sessionToken.map(JSONValue.string)
     object["certificateAuthority"] = certificateAuthority.map(JSONValue.string)
+    if isVirtualHosted { object["virtualHosted"] = true }
     return .object(object)
   }
 }

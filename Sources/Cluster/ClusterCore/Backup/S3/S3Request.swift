@@ -1,10 +1,10 @@
 public import Base
 
-/// A path-style request to S3, signed with AWS Signature Version 4.
+/// A request to S3, signed with AWS Signature Version 4.
 public struct S3Request: Sendable {
   public let method: String
   public let body: Bytes
-  private let path: String
+  private let location: S3Location
   private let query: String
 
   /// An empty key addresses the bucket.
@@ -13,14 +13,21 @@ public struct S3Request: Sendable {
   ) {
     self.method = method
     self.body = body
-    let key = location.key.isEmpty ? "" : "/" + location.key
-    path = Self.encoded("/" + location.bucket + key, keeping: "/")
+    self.location = location
     self.query = query.map { (name: Self.encoded($0), value: Self.encoded($1)) }
       .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
   }
 
-  /// The path and the query, as in the request line.
-  public var target: String { query.isEmpty ? path : "\(path)?\(query)" }
+  public func url(_ access: S3Access) -> String {
+    let bucket = access.isVirtualHosted ? location.bucket + "." : ""
+    return access.endpoint.replacing(bytes: "://", with: "://" + bucket) + path(access)
+      + (query.isEmpty ? "" : "?" + query)
+  }
+
+  private func path(_ access: S3Access) -> String {
+    let parts = [access.isVirtualHosted ? "" : location.bucket, location.key]
+    return Self.encoded("/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
+  }
 
   /// Returns the header fields to send in addition to `host`. The signature covers the body, so
   /// the server rejects a body that was corrupted in transit.
@@ -33,7 +40,8 @@ public struct S3Request: Sendable {
     let signed = [("host", host)] + fields
     let names = signed.map(\.0).joined(separator: ";")
     let canonicalFields = signed.map { "\($0):\($1)\n" }.joined()
-    let canonical = [method, path, query, canonicalFields, names, bodyHash].joined(separator: "\n")
+    let canonical = [method, path(access), query, canonicalFields, names, bodyHash].joined(
+      separator: "\n")
     let scopeParts = [String(time.prefix(8)), access.region, "s3", "aws4_request"]
     let scope = scopeParts.joined(separator: "/")
     let message = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n\(Hex.encode(sha256(Bytes(canonical))))"
