@@ -31,10 +31,10 @@ final class BackupArchive {
   convenience init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: Steps?)
     throws
   {
-    var keys: [BackupKeyParameters: SymmetricKey] = [:]
+    var keys: [BackupKeyParameters: PassphraseCipher] = [:]
     let makeKey = passphrase.map { passphrase in
       { (parameters: BackupKeyParameters) in
-        let key = keys[parameters] ?? passphrase.key(parameters)
+        let key = keys[parameters] ?? PassphraseCipher(passphrase, parameters)
         keys[parameters] = key
         return key
       }
@@ -43,7 +43,7 @@ final class BackupArchive {
   }
 
   init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> SymmetricKey)?, steps: Steps?
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?, steps: Steps?
   ) throws {
     let reader = try BackupReader(path: path, name: name, makeKey: makeKey, steps: steps)
     var entries: [Entry] = []
@@ -87,13 +87,13 @@ final class BackupArchive {
 /// Passes an open file through a `BackupDecoder`.
 private final class BackupReader {
   let sizeBytes: UInt64
-  let makeKey: ((BackupKeyParameters) -> SymmetricKey)?
+  let makeKey: ((BackupKeyParameters) -> PassphraseCipher)?
   private let name: String
   private let file: FileDescriptor
   private let steps: Steps?
 
   init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> SymmetricKey)?, steps: Steps?
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?, steps: Steps?
   ) throws {
     do throws(Errno) {
       file = try Files.open(path, [.read, .nonblocking])

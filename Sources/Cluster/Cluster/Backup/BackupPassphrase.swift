@@ -2,43 +2,97 @@ import Base
 import ClusterCore
 import CommandKit
 import Crypto
+import JSON
 import Linux
 
 /// The secret that encrypts a backup archive.
 struct BackupPassphrase: Sendable {
-  let secret: Bytes
+  /// The contents of a passphrase file.
+  let contents: Bytes
 
   private static let bytesMax = 4096
 
-  init(secret: Bytes) {
-    self.secret = secret
+  init(contents: Bytes) {
+    self.contents = contents
   }
 
-  /// Reads a passphrase or a random key. A final line ending is not part of the secret.
+  init(secret: Bytes) {
+    contents = Bytes(joining: [secret, "\r\n"])
+  }
+
+  /// Reads a passphrase or a random key.
   init(file path: String) throws {
-    var secret: [UInt8] = []
+    var bytes: [UInt8] = []
     do throws(Errno) {
       let file = try Files.open(path, .read)
-      while secret.count <= Self.bytesMax, case let piece = try file.read(Self.bytesMax),
+      while bytes.count <= Self.bytesMax, case let piece = try file.read(Self.bytesMax),
         !piece.isEmpty
       {
-        secret += piece.array
+        bytes += piece.array
       }
     } catch {
       throw CommandError("cannot read the passphrase file \(path): \(error)")
     }
-    let isTooLong = secret.count > Self.bytesMax
-    for ending in "\n\r".utf8 where secret.last == ending { secret.removeLast() }
-    guard !secret.isEmpty, !isTooLong else {
+    contents = Bytes(bytes)
+    guard !secret.isEmpty, bytes.count <= Self.bytesMax else {
       throw CommandError(
         "the passphrase file \(path) must contain between 1 and \(Self.bytesMax) bytes",
         advice: "create one with 'openssl rand -base64 32'")
     }
-    self.secret = Bytes(secret)
   }
 
-  func key(_ parameters: BackupKeyParameters) -> SymmetricKey {
+  /// The contents without a final line ending.
+  var secret: Bytes {
+    var secret = contents.array
+    for ending in "\n\r".utf8 where secret.last == ending { secret.removeLast() }
+    return Bytes(secret)
+  }
+
+  /// The contents as UTF-8, without a byte order mark, carriage returns and trailing white space.
+  private var text: String {
+    let decoded = ((try? YAMLEncoding.utf8(contents)) ?? contents).text
+    var bytes = (decoded.removingPrefix("\u{FEFF}") ?? decoded).utf8.filter { $0 != 0x0D }
+    while bytes.last.map(" \t\n".utf8.contains) == true { bytes.removeLast() }
+    return Bytes(bytes).text
+  }
+
+  /// The secrets to try for decryption. An editor may have saved the file again since the backup.
+  fileprivate var candidates: [Bytes] {
+    let variants = [text, text + "\n", "\u{FEFF}" + text]
+    var seen: Set<Bytes> = [Bytes()]
+    return ([secret] + variants.map { Bytes($0) }).filter { seen.insert($0).inserted }
+  }
+
+  fileprivate func key(_ parameters: BackupKeyParameters) -> SymmetricKey {
     SymmetricKey(passphrase: secret, salt: parameters.salt, iterations: parameters.iterations)
+  }
+}
+
+/// A cipher that uses the first variant of a passphrase that decrypts a message.
+final class PassphraseCipher: BackupCipher {
+  private let passphrase: BackupPassphrase
+  private let parameters: BackupKeyParameters
+  private var key: SymmetricKey?
+
+  init(_ passphrase: BackupPassphrase, _ parameters: BackupKeyParameters) {
+    (self.passphrase, self.parameters) = (passphrase, parameters)
+  }
+
+  func seal(_ plain: Bytes, context: Bytes) -> Bytes {
+    let key = key ?? passphrase.key(parameters)
+    self.key = key
+    return key.seal(plain, context: context)
+  }
+
+  func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
+    if let key { return key.open(sealed, context: context) }
+    for secret in passphrase.candidates {
+      let candidate = BackupPassphrase(secret: secret).key(parameters)
+      guard let plain = candidate.open(sealed, context: context) else { continue }
+      key = candidate
+      return plain
+    }
+    return nil
   }
 }
 

@@ -9,7 +9,7 @@ final class BackupWriter {
   private let path: String
   private let partialPath: String
   private let file: FileDescriptor
-  private let key: SymmetricKey?
+  private let key: PassphraseCipher?
   private let steps: Steps?
   private var encoder: BackupEncoder
   private var progress: BackupProgress
@@ -22,7 +22,7 @@ final class BackupWriter {
   init(path: String, manifest: BackupManifest, passphrase: BackupPassphrase?, steps: Steps?) throws
   {
     let parameters = BackupKeyParameters(salt: SecureRandom.bytes(BackupKeyParameters.saltBytes))
-    let key = passphrase?.key(parameters)
+    let key = passphrase.map { PassphraseCipher($0, parameters) }
     // Each writer has a file of its own, so that it never writes into another's archive.
     let partialPath = "\(path).\(Hex.encode(SecureRandom.bytes(4)))\(Self.partialSuffix)"
     do throws(Errno) {
@@ -95,5 +95,3 @@ final class BackupWriter {
 }
 
 extension Digest: BackupHasher {}
-
-extension SymmetricKey: BackupCipher {}
