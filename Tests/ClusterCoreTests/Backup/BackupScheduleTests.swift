@@ -126,6 +126,28 @@ private func time(minutes: Int64) -> WallTime {
     #expect(expired(own: [name(-60 * 1440), name(0)]) == [removed[1]])
   }
 
+  @Test(arguments: UInt64(0)..<20)
+  func `keeps the last copy of every volume, and no more`(seed: UInt64) throws {
+    var (random, settings) = (PRNG(seed: seed), BackupSettings())
+    settings.retention = 1 + random.below(3)
+    var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
+    var (files, lastCopies) = (Set<String>(), [String: String]())
+    for step in Int64(0)..<40 {
+      let missing = ["a", "b", "c"].filter { _ in step > 0 && random.below(4) > 0 }
+      for volume in ["a", "b", "c"] where !missing.contains(volume) {
+        lastCopies[volume] = name(step)
+      }
+      files.insert(name(step))
+      schedule = try #require(BackupSchedule(schedule.json))
+      files.subtract(
+        schedule.localRetention.expired(
+          among: Array(files), of: series, newest: name(step), missingVolumes: missing,
+          settings: settings, currentHosts: ["c1"]))
+      #expect(
+        files == Set((0...step).suffix(settings.retention).map(name)).union(lastCopies.values))
+    }
+  }
+
   @Test func `deletes nothing if the new backup is missing`() {
     #expect(series.expired(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
   }

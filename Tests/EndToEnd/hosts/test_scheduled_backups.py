@@ -165,8 +165,6 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         self.assertIn("its node n1 is running", control.run("keelson restore /backup.tar --volumes-only"))
         write(new, "/backup.tar", read(control, "/backup.tar"))
         node.power_off()
-        self.assertIn("cannot back up the volumes on the node n1", control.fails("keelson backup /x.tar --volumes"))
-        control.run("! ls /x.tar*")
         control.power_off()
 
         self.assertIn("node role", new.fails("keelson restore /backup.tar --volumes --roles store,control-plane"))
@@ -182,6 +180,46 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         new.run(f"rm {path}/large; echo newer > {path}/file")
         self.assertIn("kept the existing data", new.run("keelson restore /backup.tar --volumes-only"))
         self.assertEqual(new.run(f"cat {path}/file"), "newer\n")
+
+    def start_idle(self, control, **nodes):
+        for name, node in nodes.items():
+            create(control, claim(name), stateful_set(name, "exec sleep 3600", [name],
+                                                      nodeSelector={"kubernetes.io/hostname": node.name}))
+        for name, node in nodes.items():
+            control.kubectl("rollout", "status", f"statefulset/{name}")
+            node.run(f"echo saved > {self.data(control, name)}/file")
+
+    def saved_claims(self, host, path):
+        index = json.loads(test_backups.untar(read(host, path))["volumes/index.json"])
+        return sorted(volume["claim"] for volume in index["volumes"])
+
+    @lab.slow(60)
+    def test_a_dead_worker_stops_no_backup_and_its_last_copy_is_kept(self):
+        control, node = self.machines("c1", "n1")
+        control.run("keelson init")
+        node.join(control)
+        self.start_idle(control, kept=control, lost=node)
+        control.run("keelson backups config --volumes --retention 1; keelson backups run")
+        complete = record(control, "c1")["lastSuccess"]["location"]
+        node.power_off()
+        for command in "keelson backups run", "keelson hosts remove n1 --force; keelson backups run":
+            self.assertIn("1 PVC (default/lost)", control.fails(command))
+        self.assertIn("BackupIncomplete", test_backups.findings(control))
+        self.assertIn("existing backup was kept", control.fails(f"keelson backup {complete} --volumes --overwrite"))
+        self.assertEqual([self.saved_claims(control, f"{DIRECTORY}/backups/{name}") for name in files(control)],
+                         [["default/kept", "default/lost"], ["default/kept"]])
+        control.run(f"keelson restore {complete} --volumes-only; keelson backups run")
+        self.assertEqual(control.run(f"cat {self.data(control, 'lost')}/file"), "saved\n")
+        self.assertEqual(len(files(control)), 1)
+
+    @lab.slow(25)
+    def test_one_team_cannot_prevent_the_backup_of_another(self):
+        host, = self.machines("m1")
+        host.run("keelson init")
+        self.start_idle(host, deep=host, other=host)
+        host.run(f"cd {self.data(host, 'deep')}; mkdir -p {'/'.join(['x' * 200] * 21)}")
+        self.assertIn("1 PVC (default/deep)", host.fails("keelson backup /backup.tar --volumes"))
+        self.assertEqual(self.saved_claims(host, "/backup.tar"), ["default/other"])
 
     @lab.slow(40)
     def test_pods_use_the_restored_volumes_in_another_cluster_directory(self):

@@ -25,7 +25,10 @@ final class BackupArchive {
   private static let clusterFilesBytesMax = 64 << 20
 
   var isEncrypted: Bool { reader.makeKey != nil }
-  var omittedVolumes: OmittedVolumes? { OmittedVolumes(claims: volumeIndex?.omittedClaims ?? []) }
+  var omittedVolumes: OmittedVolumes? {
+    OmittedVolumes(
+      claims: volumeIndex?.omittedClaims ?? [], failure: volumeIndex?.failures.values.min())
+  }
 
   /// Reads and verifies the whole file. Prints the progress if `steps` is given.
   convenience init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: Steps?)

@@ -45,7 +45,7 @@ extension Command {
         steps.heading(archive.summary)
         archive.omittedVolumes?.warn(about: "the backup")
         await backup.recordManual(archive)
-        return 0
+        return archive.omittedVolumes?.failure == nil ? 0 : 1
       }
     }
   }

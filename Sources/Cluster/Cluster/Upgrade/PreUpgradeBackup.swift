@@ -37,7 +37,10 @@ struct PreUpgradeBackup {
       } else {
         try await writeSnapshot(to: path)
       }
-      try target.prune(after: path, retention: settings.retention)
+      try target.prune {
+        target.series.expired(
+          among: $0, newest: BackupDirectory.name(of: path), retention: settings.retention)
+      }
       steps.done("backup", "saved in \(path)")
     } catch StoreError.status(let status) where status.code == Self.unimplemented {
       // Only an upgrade can give such a store the means to take a backup.

@@ -21,7 +21,7 @@ extension ClusterHealth {
     return [
       Finding(
         .backupIncomplete, omitted.message(about: "the last scheduled backup"),
-        fix: OmittedVolumes.fix + "\nthen run 'keelson backups run' on a control plane host")
+        fix: omitted.fix + "\nthen run 'keelson backups run' on a control plane host")
     ]
   }
 

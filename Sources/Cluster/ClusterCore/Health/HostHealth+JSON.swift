@@ -145,6 +145,15 @@ extension JSONValue {
 
   static func optional(_ value: String?) -> JSONValue { value.map(JSONValue.string) ?? .null }
 
+  static func strings(byName values: [String: String]) -> JSONValue {
+    .object(
+      JSONObject(values.sorted { $0.key < $1.key }.map { .init(name: $0, value: .string($1)) }))
+  }
+
+  var stringsByName: [String: String] {
+    (object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
+  }
+
   fileprivate var time: WallTime? { string.flatMap { WallTime(rfc3339: $0) } }
   fileprivate var amount: Int64? { int64.map { max(0, $0) } }
 

@@ -27,7 +27,10 @@ struct S3Backup {
     let name = "keelson-\(Machine.wallTime().basicFormat)\(format.rawValue)"
     let target = location.isPrefix ? location.appending(name) : location
     // This also rejects wrong settings before any pod is frozen.
-    if !backup.overwrites, try client.list(target).contains(where: { $0.key == target.key }) {
+    let exists =
+      try (!backup.overwrites || includingVolumes)
+      && client.list(target).contains { $0.key == target.key }
+    if exists, !backup.overwrites {
       throw CommandError(
         "cannot create the backup \(target): the object already exists",
         advice: "choose another key, or use --overwrite")
@@ -43,7 +46,7 @@ struct S3Backup {
     var backup = backup
     backup.keepsReserve = true
     let archive = try await backup.write(
-      to: "\(staging)/\(name)", includingVolumes: includingVolumes)
+      to: "\(staging)/\(name)", includingVolumes: includingVolumes, replacesCopy: exists)
     try client.upload("\(staging)/\(name)", to: target, steps: backup.steps)
     archive.name = target.description
     return archive

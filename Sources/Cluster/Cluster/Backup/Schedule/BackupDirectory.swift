@@ -37,13 +37,10 @@ struct BackupDirectory {
     }
   }
 
-  /// Deletes the backups that have expired, after the one at `newest` was verified.
-  func prune(after newest: String, retention: Int, currentHosts: Set<String>? = nil) throws {
+  /// Deletes the files that `expired` selects among all names in the directory.
+  func prune(_ expired: ([String]) -> [String]) throws {
     do throws(Errno) {
-      let expired = series.expired(
-        among: try Files.list(path), newest: Self.name(of: newest), retention: retention,
-        currentHosts: currentHosts)
-      for name in expired {
+      for name in expired(try Files.list(path)) {
         do throws(Errno) {
           try Files.remove("\(path)/\(name)")
         } catch {

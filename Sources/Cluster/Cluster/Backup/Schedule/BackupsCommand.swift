@@ -73,6 +73,7 @@ extension Command {
       if let success = try await backup.run(isForced: true) {
         say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
         success.omittedVolumes?.warn(about: "the backup")
+        if success.omittedVolumes?.failure != nil { return 1 }
       }
       return 0
     }

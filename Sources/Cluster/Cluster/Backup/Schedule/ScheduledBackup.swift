@@ -72,12 +72,12 @@ struct ScheduledBackup {
       let passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
       archive = try BackupArchive(path: pending, passphrase: passphrase, steps: steps)
     } else {
-      archive = try await write(settings)
+      archive = try await write(settings, &schedule.localRetention)
       schedule.awaitUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
       try save(schedule)
     }
     let path = archive.name
-    let location = try settings.s3.map { try upload(path, to: $0, keeping: settings.retention) }
+    let location = try upload(archive, settings, &schedule.s3Retention)
     let success = BackupRecord.Success(
       time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes)
@@ -96,31 +96,43 @@ struct ScheduledBackup {
     }
   }
 
-  private func write(_ settings: BackupSettings) async throws -> BackupArchive {
+  private func write(_ settings: BackupSettings, _ retention: inout BackupRetention) async throws
+    -> BackupArchive
+  {
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
     let path = try await target.unusedPath(settings.format, loop: loop)
     var backup = ClusterBackup(plan: plan, directory: directory, loop: loop, steps: steps)
     backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
     backup.keepsReserve = true
     let archive = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
-    try target.prune(after: path, retention: settings.retention, currentHosts: try hostNames())
+    let hosts = try hostNames()
+    try target.prune { expired(among: $0, after: archive, settings, hosts, &retention) }
     return archive
   }
 
-  /// Returns the object's URL.
+  /// Returns the object's URL, or nil if uploads are off.
   private func upload(
-    _ path: String, to destination: BackupSettings.S3Destination, keeping retention: Int
-  ) throws -> String {
+    _ archive: BackupArchive, _ settings: BackupSettings, _ retention: inout BackupRetention
+  ) throws -> String? {
+    guard let destination = settings.s3 else { return nil }
     let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
-    let name = BackupDirectory.name(of: path)
-    try client.upload(path, to: prefix.appending(name), steps: steps)
-    let names = try client.list(prefix).compactMap {
-      $0.key.removingPrefix(prefix.key)
+    let object = prefix.appending(BackupDirectory.name(of: archive.name))
+    try client.upload(archive.name, to: object, steps: steps)
+    let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
+    for name in expired(among: names, after: archive, settings, try hostNames(), &retention) {
+      try client.delete(prefix.appending(name))
     }
-    let expired = series.expired(
-      among: names, newest: name, retention: retention, currentHosts: try hostNames())
-    for object in expired { try client.delete(prefix.appending(object)) }
-    return prefix.appending(name).description
+    return object.description
+  }
+
+  private func expired(
+    among names: [String], after archive: BackupArchive, _ settings: BackupSettings,
+    _ hosts: Set<String>, _ retention: inout BackupRetention
+  ) -> [String] {
+    retention.expired(
+      among: names, of: series, newest: BackupDirectory.name(of: archive.name),
+      missingVolumes: archive.volumeIndex?.failures.keys.sorted() ?? [], settings: settings,
+      currentHosts: hosts)
   }
 
   private func hostNames() throws -> Set<String> {

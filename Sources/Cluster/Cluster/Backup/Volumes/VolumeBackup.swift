@@ -3,9 +3,11 @@ import ClusterCore
 import CommandKit
 import EventLoop
 import JSON
+import Linux
 import Objects
 
-/// Adds a copy of every local volume in the cluster to a backup archive.
+/// Adds a copy of every local volume in the cluster to a backup archive. A volume that cannot be
+/// copied is recorded in the index, and does not prevent the backup of the others.
 ///
 ///     volumes/<part>.tar   the volumes that one node copied at the same point in time
 ///     volumes/index.json   the `VolumeIndex`
@@ -21,50 +23,89 @@ struct VolumeBackup {
 
   static func path(ofPart part: Int) -> String { "\(BackupFormat.volumesPrefix)\(part).tar" }
 
-  func write(to writer: BackupWriter) async throws {
+  /// An error of the archive. Unlike the error of a node, it ends the backup.
+  private struct WriteFailure: Error {
+    let cause: any Error
+  }
+
+  func write(to writer: BackupWriter) async throws -> VolumeIndex {
     try plan.requireControlPlane()
     let store = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client())
     let access = ObjectAccess(client: store.client)
-    let (objects, nodes) = try await store.closing {
-      (try await access.list(.persistentVolume, in: nil), try await access.list(.node, in: nil))
-    }
-    let byNode = Dictionary(grouping: try objects.objects.compactMap(volume), by: \.node)
-    // Every node is checked first, so that no pod is frozen for a backup that cannot succeed.
-    let agents = try byNode.sorted { $0.key < $1.key }.map { name, volumes in
-      try explaining("the volumes on the node \(name)") {
-        let node = nodes.objects.first { $0.meta.name == name }
-        let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
-        try agent.checkHealth()
-        return (agent, volumes)
+    var connected: [String: StoredObject] = [:]
+    let objects = try await store.closing {
+      // A node that is not connected may belong to the original of this restored cluster.
+      for node in try await access.list(.node, in: nil).objects {
+        if try await store.hasHeartbeat(node.meta.name) { connected[node.meta.name] = node }
       }
+      return try await access.list(.persistentVolume, in: nil).objects
     }
     var index = VolumeIndex()
-    index.omittedClaims = objects.objects.compactMap(Self.omittedClaim).sorted()
-    for (agent, volumes) in agents { try copy(volumes, from: agent, to: writer, &index) }
+    let volumes = objects.compactMap { volume($0, failures: &index.failures) }
+    for (name, own) in Dictionary(grouping: volumes, by: \.node).sorted(by: { $0.key < $1.key }) {
+      try copy(own, from: connected[name], to: writer, &index)
+    }
+    for object in objects where object.meta.annotations[OmittedVolumes.annotation] == "true" {
+      index.failures[object.meta.name] = nil
+    }
+    let failed = objects.filter { index.failures[$0.meta.name] != nil }
+      .map { Self.claim(of: $0).isEmpty ? $0.meta.name : Self.claim(of: $0) }
+    index.omittedClaims = failed.sorted() + objects.compactMap(Self.omittedClaim).sorted()
     try writer.begin(Self.indexPath)
     try writer.write(Bytes(index.json.text(.indented) + "\n"))
+    return index
   }
 
   private func copy(
-    _ volumes: [VolumeIndex.Volume], from agent: AgentVolumeClient, to writer: BackupWriter,
+    _ volumes: [VolumeIndex.Volume], from node: StoredObject?, to writer: BackupWriter,
     _ index: inout VolumeIndex
   ) throws {
     var remaining = volumes
     while let first = remaining.first {
-      let part = (index.volumes.last?.part ?? 0) + 1
-      try writer.begin(Self.path(ofPart: part))
-      let names = try explaining("the volume \(first.name) (\(first.claim)) on \(first.node)") {
-        let names = try agent.download(first.name, write: writer.write)
-        guard names.contains(first.name) else { throw CommandError("the node sent other volumes") }
-        return names
+      // The number is new even after a failed copy, which leaves an incomplete entry.
+      let part = index.volumes.count + index.failures.count + 1
+      var affected = remaining.map(\.name)
+      do {
+        guard let node else { throw CommandError("the node is not connected to the cluster") }
+        let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
+        try agent.checkHealth()
+        affected = [first.name]
+        affected = try download(first.name, from: agent, to: writer, part: part)
+        for var volume in remaining where affected.contains(volume.name) {
+          volume.part = part
+          index.volumes.append(volume)
+          steps?.done("volume", "copied \(volume.claim) from \(volume.node)")
+        }
+      } catch let error as WriteFailure {
+        throw error.cause
+      } catch let error as CommandError {
+        for volume in remaining where affected.contains(volume.name) {
+          let message = "cannot copy \(volume.name) on \(volume.node): \(error)"
+          index.failures[volume.name] = message
+          steps?.done("volume", "skipped \(volume.claim): \(message)")
+        }
       }
-      for var volume in remaining where names.contains(volume.name) {
-        volume.part = part
-        index.volumes.append(volume)
-        steps?.done("volume", "copied \(volume.claim) from \(volume.node)")
-      }
-      remaining.removeAll { names.contains($0.name) }
+      remaining.removeAll { affected.contains($0.name) }
     }
+  }
+
+  /// Returns the volumes in the new entry.
+  private func download(
+    _ volume: String, from agent: AgentVolumeClient, to writer: BackupWriter, part: Int
+  ) throws -> [String] {
+    var path: String? = Self.path(ofPart: part)
+    let names = try agent.download(volume) { bytes in
+      do {
+        if let path = path.take() { try writer.begin(path) }
+        try writer.write(bytes)
+      } catch {
+        throw WriteFailure(cause: error)
+      }
+    }
+    guard names.contains(volume), path == nil else {
+      throw CommandError("the node did not send the volume")
+    }
+    return names
   }
 
   /// Returns "" for a PersistentVolume without a claim.
@@ -82,7 +123,9 @@ struct VolumeBackup {
   }
 
   /// Returns nil for a PersistentVolume that is not copied.
-  private func volume(_ object: StoredObject) throws -> VolumeIndex.Volume? {
+  private func volume(_ object: StoredObject, failures: inout [String: String]) -> VolumeIndex
+    .Volume?
+  {
     let (spec, meta) = (object.json["spec"], object.meta)
     let (claim, phase) = (Self.claim(of: object), object.json["status"]?["phase"])
     guard let node = meta.annotations[Self.nodeAnnotation] else { return nil }
@@ -94,31 +137,32 @@ struct VolumeBackup {
         capacityBytes: Quantity(json: spec?["capacity"]?["storage"])?.value ?? 0,
         unlimitedReason: meta.annotations[Self.unlimitedAnnotation])
     else {
-      throw CommandError(
-        "cannot back up the PersistentVolume \(meta.name): its node or capacity is invalid")
+      failures[meta.name] = "the node or the capacity of \(meta.name) is invalid"
+      return nil
     }
     return volume
-  }
-
-  private func explaining<Value>(_ subject: String, _ body: () throws -> Value) throws -> Value {
-    do {
-      return try body()
-    } catch let error as CommandError {
-      throw CommandError("cannot back up \(subject): \(error.message)", advice: error.advice)
-    }
   }
 }
 
 extension OmittedVolumes {
-  func warn(about backup: String) { complain("Warning: \(message(about: backup)); \(Self.fix)") }
+  func warn(about backup: String) { complain("Warning: \(message(about: backup)); \(fix)") }
 }
 
 extension ClusterBackup {
-  func write(to path: String, includingVolumes: Bool) async throws -> BackupArchive {
+  /// `replacesCopy` says that the archive will replace one at another location than `path`.
+  func write(to path: String, includingVolumes: Bool, replacesCopy: Bool = false) async throws
+    -> BackupArchive
+  {
     try await write(to: path) { writer in
       guard includingVolumes else { return }
-      try await VolumeBackup(plan: plan, directory: directory, loop: loop, steps: steps)
+      let index = try await VolumeBackup(plan: plan, directory: directory, loop: loop, steps: steps)
         .write(to: writer)
+      guard let failure = index.failures.values.min(), replacesCopy || Files.exists(path) else {
+        return
+      }
+      throw CommandError(
+        "the existing backup was kept, because the new one is incomplete: \(failure)",
+        advice: "fix the error, or choose another name")
     }
   }
 }

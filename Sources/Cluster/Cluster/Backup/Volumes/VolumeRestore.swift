@@ -53,7 +53,9 @@ struct VolumeRestore {
       throw CommandError("cannot restore volumes: \(entry.path) in \(archive.name) is invalid")
     }
     if let omitted = archive.omittedVolumes {
-      complain("Warning: \(omitted.message(about: "the backup")); restore that data separately")
+      let source =
+        omitted.failure == nil ? "separately" : "from an earlier backup with --volumes-only"
+      complain("Warning: \(omitted.message(about: "the backup")); restore that data \(source)")
     }
     return index
   }

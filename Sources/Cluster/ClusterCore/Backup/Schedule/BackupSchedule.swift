@@ -10,6 +10,8 @@ public struct BackupSchedule: Hashable, Sendable {
   /// The path of a verified backup that has not been uploaded yet.
   private var pendingUpload: String?
   private var pendingSince: WallTime?
+  public var localRetention = BackupRetention(.none)
+  public var s3Retention = BackupRetention(.none)
 
   public enum Action: Hashable, Sendable {
     case wait
@@ -80,6 +82,8 @@ public struct BackupSchedule: Hashable, Sendable {
   public init?(_ json: JSONValue?) {
     guard let record = BackupRecord(json?["record"]) else { return nil }
     self.record = record
+    localRetention = BackupRetention(json?["localRetention"])
+    s3Retention = BackupRetention(json?["s3Retention"])
     settingsRevision = json?["settingsRevision"]?.int64 ?? 0
     pendingUpload = json?["pendingUpload"]?.string
     pendingSince = json?["pendingSince"]?.string.flatMap { WallTime(rfc3339: $0) }
@@ -91,6 +95,8 @@ public struct BackupSchedule: Hashable, Sendable {
     object["settingsRevision"] = .number(JSONNumber(settingsRevision))
     object["pendingUpload"] = pendingUpload.map(JSONValue.string)
     object["pendingSince"] = pendingSince.map { .string($0.rfc3339) }
+    object["localRetention"] = localRetention.json
+    object["s3Retention"] = s3Retention.json
     return .object(object)
   }
 }

@@ -6,6 +6,8 @@ public struct VolumeIndex: Hashable, Sendable {
   public var volumes: [Volume] = []
   /// The claims, as `NAMESPACE/NAME`, whose volumes could not be copied.
   public var omittedClaims: [String] = []
+  /// The errors of the copies that failed, by PersistentVolume. Their claims count as omitted.
+  public var failures: [String: String] = [:]
 
   public struct Volume: Hashable, Sendable {
     /// The name of the PersistentVolume.
@@ -53,6 +55,7 @@ public struct VolumeIndex: Hashable, Sendable {
       volumes.append(volume)
     }
     omittedClaims = (json?["omittedClaims"]?.array ?? []).compactMap(\.string)
+    failures = json?["failures"]?.stringsByName ?? [:]
   }
 
   public var json: JSONValue {
@@ -66,6 +69,7 @@ public struct VolumeIndex: Hashable, Sendable {
     }
     return [
       "volumes": .array(entries), "omittedClaims": .array(omittedClaims.map(JSONValue.string)),
+      "failures": .strings(byName: failures),
     ]
   }
 }
