@@ -35,6 +35,18 @@ private func time(minutes: Int64) -> WallTime {
     #expect(try decide(at: 500_001) == .wait)
   }
 
+  @Test mutating func `keeps to the time of day, also after a late backup`() throws {
+    // Minute 0 is 12:00.
+    settings.minuteOfDay = 3 * 60 + 30
+    var taken: [Int64] = []
+    for minute in stride(from: Int64(0), to: 2400, by: 10) where !(900..<1000).contains(minute) {
+      guard try decide(at: minute) == .backUp else { continue }
+      taken.append(minute)
+      succeed(at: minute)
+    }
+    #expect(taken == [0, 210, 1000, 1650, 2370])
+  }
+
   @Test mutating func `does not wait for a time in the future`() throws {
     succeed(at: 500_000)
     #expect(try decide(at: 10) == .backUp)
@@ -146,6 +158,24 @@ private func time(minutes: Int64) -> WallTime {
       #expect(
         files == Set((0...step).suffix(settings.retention).map(name)).union(lastCopies.values))
     }
+  }
+
+  @Test func `keeps the last backup of each day and week`() {
+    var settings = BackupSettings()
+    (settings.retention, settings.dailyRetention, settings.weeklyRetention) = (2, 3, 3)
+    #expect(BackupSettings(settings.json) == settings)
+    var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
+    var files: Set<String> = []
+    // The last backup is on Saturday, 31 January.
+    for newest in (Int64(-80)...0).map({ name($0 * 720) }) {
+      files.insert(newest)
+      files.subtract(
+        schedule.localRetention.expired(
+          among: Array(files), of: series, newest: newest, missingVolumes: [], settings: settings,
+          currentHosts: ["c1"]))
+    }
+    let times = ["18T12", "25T12", "29T12", "30T12", "31T00", "31T12"]
+    #expect(files.sorted() == times.map { "scheduled-c1-0a1b2c3d-202601\($0)0000Z.tar" })
   }
 
   @Test func `deletes nothing if the new backup is missing`() {

@@ -193,6 +193,15 @@ class Providers(ProxiedCase):
         self.assertIn("AWS_SESSION_TOKEN expires", host.run(
             "keelson up --members 1; AWS_SESSION_TOKEN=x keelson backups config --schedule off --s3 s3://bucket 2>&1"))
 
+    def test_credentials_that_may_not_delete(self):
+        host, = self.machines("m1")
+        self.proxy(host).fault = lambda method, _: 403 if method == "DELETE" else None
+        host.run("keelson up --members 1; keelson backups config --schedule off --s3 s3://bucket --retention 1")
+        self.assertIn("expired ones remain", host.run("keelson backups run; keelson backups run 2>&1"))
+        self.assertNotIn("lastFailure", scheduled.record(host, "localhost"))
+        self.assertNotIn("Warning", host.run("keelson backups config --s3-prune=false; keelson backups run 2>&1"))
+        self.assertEqual(len(self.keys()), 3)
+
 
 @lab.slow(120)
 class Drill(Case):

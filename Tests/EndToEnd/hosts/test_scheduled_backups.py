@@ -43,7 +43,8 @@ class Schedule(test_backups.Case):
         host.run("keelson up --members 1")
         self.assertRegex(host.run("keelson backups config"), r"Schedule: +on\nInterval: +12h0m0s\nRetention: +5\n")
         self.assertFalse((host.disk / "backups").exists())
-        for flags in "--interval 5s", "--retention 0", "--schedule no", f"--directory {DIRECTORY}/x", "--s3-region x":
+        for flags in ("--interval 5s", "--retention 0", "--schedule no", f"--directory {DIRECTORY}/x", "--s3-region x",
+                      "--at 24:00", "--at 03:30 --interval 7h", "--keep-daily -1"):
             self.assertIn(flags.split()[0], host.fails(f"keelson backups config {flags}"))
         # A change makes the supervisor check the schedule at once.
         host.run("keelson backups config --retention 2")

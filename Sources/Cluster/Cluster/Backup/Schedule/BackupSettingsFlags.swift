@@ -14,6 +14,11 @@ struct BackupSettingsFlags {
     flags.declare(
       "retention", .integer, help: "number of backups that each host keeps (initially 5)")
     flags.declare(
+      "at", .text, help: "time of day of a backup, as HH:MM in UTC; \"\" selects any time")
+    flags.declare("keep-daily", .integer, help: "also keep the last backup of this many days")
+    flags.declare("keep-weekly", .integer, help: "also keep the last backup of this many weeks")
+    flags.declare("s3-prune", .boolean, help: "delete expired backups in S3 (initially true)")
+    flags.declare(
       "directory", .text,
       help: "absolute path of the backup directory on each host; \"\" selects DIR/backups")
     flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
@@ -28,6 +33,12 @@ struct BackupSettingsFlags {
   }
 
   func apply(to settings: inout BackupSettings) throws {
+    try applySchedule(to: &settings)
+    try applyRetention(to: &settings)
+    try applyStorage(to: &settings)
+  }
+
+  private func applySchedule(to settings: inout BackupSettings) throws {
     if values.isGiven("schedule") {
       guard ["on", "off"].contains(values.text("schedule")) else {
         throw BadFlag("--schedule: must be \"on\" or \"off\"")
@@ -40,12 +51,41 @@ struct BackupSettingsFlags {
         throw BadFlag("--interval: must be between 1m and 8784h")
       }
     }
+    if values.isGiven("at") { settings.minuteOfDay = try values.givenText("at").map(minuteOfDay) }
+    let seconds = settings.interval.components.seconds
+    if settings.minuteOfDay != nil, max(seconds, 86_400) % min(seconds, 86_400) != 0 {
+      throw BadFlag("--at requires an --interval that divides 24h or is a multiple of it")
+    }
+  }
+
+  private func minuteOfDay(_ text: String) throws -> Int {
+    guard let parts = text.split(atFirst: ":"), parts.after.utf8.count == 2,
+      let hour = UInt8(parts.before), hour < 24, let minute = UInt8(parts.after), minute < 60
+    else { throw BadFlag("--at: expected a time in UTC, such as 03:30") }
+    return Int(hour) * 60 + Int(minute)
+  }
+
+  private func applyRetention(to settings: inout BackupSettings) throws {
+    let counts = [
+      ("keep-daily", \BackupSettings.dailyRetention),
+      ("keep-weekly", \BackupSettings.weeklyRetention),
+    ]
+    for (flag, count) in counts where values.isGiven(flag) {
+      settings[keyPath: count] = Int(values.integer(flag))
+      guard (0...BackupSettings.retentions.upperBound).contains(settings[keyPath: count]) else {
+        throw BadFlag("--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
+      }
+    }
+    if values.isGiven("s3-prune") { settings.prunesS3 = values.boolean("s3-prune") }
     if values.isGiven("retention") {
       settings.retention = Int(values.integer("retention"))
       guard BackupSettings.retentions.contains(settings.retention) else {
         throw BadFlag("--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
       }
     }
+  }
+
+  private func applyStorage(to settings: inout BackupSettings) throws {
     if values.isGiven("directory") {
       settings.directory = try values.givenText("directory").flatMap(backupDirectory)
     }
@@ -65,12 +105,17 @@ struct BackupSettingsFlags {
   static func summary(_ settings: BackupSettings, directory: ClusterDirectory) -> String {
     func state(_ isOn: Bool) -> String { isOn ? "on" : "off" }
     let s3 = settings.s3.map { "\($0.location) at \($0.access.endpoint) (\($0.access.region))" }
+    let time = settings.minuteOfDay.map {
+      "\(WallTime(milliseconds: Int64($0) * 60_000).rfc3339.dropFirst(11).prefix(5)) UTC"
+    }
     return TextTable.plain.text([
       ["Schedule:", state(settings.isEnabled)], ["Interval:", settings.interval.goText],
       ["Retention:", "\(settings.retention)"],
       ["Directory:", settings.directory ?? directory.backups],
       ["Volumes:", state(settings.includesVolumes)],
       ["Encryption:", state(settings.passphrase != nil)], ["S3:", s3 ?? "off"],
+      ["S3 pruning:", state(settings.prunesS3)], ["Time of day:", time ?? "any"],
+      ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
     ])
   }
 

@@ -118,9 +118,16 @@ struct ScheduledBackup {
     let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
     let object = prefix.appending(BackupDirectory.name(of: archive.name))
     try client.upload(archive.name, to: object, steps: steps)
-    let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
-    for name in expired(among: names, after: archive, settings, try hostNames(), &retention) {
-      try client.delete(prefix.appending(name))
+    guard settings.prunesS3 else { return object.description }
+    do {
+      let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
+      for name in expired(among: names, after: archive, settings, try hostNames(), &retention) {
+        try client.delete(prefix.appending(name))
+      }
+    } catch let error as CommandError {
+      complain(
+        "Warning: the backup was uploaded, but expired ones remain: \(error.message); if the "
+          + "bucket deletes them, run 'keelson backups config --s3-prune=false'")
     }
     return object.description
   }

@@ -31,10 +31,27 @@ public struct BackupRetention: Hashable, Sendable {
     }
     previous = newest
     let kept = Set(lastCopies.values)
+      .union(Self.last(settings.dailyRetention, ofPeriods: 1, among: names, series, newest))
+      .union(Self.last(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
     // After a restore on a new host, only a removed host's backups may have a missing volume.
     return series.expired(
       among: names, newest: newest, retention: settings.retention,
       currentHosts: missingVolumes.isEmpty ? currentHosts : nil
     ).filter { !kept.contains($0) }
+  }
+
+  /// Returns each host's last backup in each of the last `count` periods that have a backup.
+  private static func last(
+    _ count: Int, ofPeriods days: Int64, among names: [String], _ series: BackupSeries,
+    _ newest: String
+  ) -> [String] {
+    guard count > 0, let latest = series.time(of: newest) else { return [] }
+    var periods: [Int64: [String: String]] = [:]
+    for name in names.sorted() {
+      guard let (host, time) = series.origin(of: name), time <= latest else { continue }
+      // Weeks start on Monday, and 1970 started on a Thursday.
+      periods[(time.milliseconds / 86_400_000 + 3) / days, default: [:]][host] = name
+    }
+    return periods.sorted { $0.key < $1.key }.suffix(count).flatMap(\.value.values)
   }
 }

@@ -39,7 +39,7 @@ public struct BackupSchedule: Hashable, Sendable {
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }
     guard let failure = record.lastFailure else {
-      return Self.isWithin(settings.interval, of: record.lastSuccess?.time, now) ? .wait : .backUp
+      return isDue(settings, now: now) ? .backUp : .wait
     }
     let delay = min(
       Self.firstRetryDelay * (1 << min(failure.count - 1, 10)), Self.retryDelayMax,
@@ -49,6 +49,16 @@ public struct BackupSchedule: Hashable, Sendable {
       return .backUp
     }
     return .upload(path: pendingUpload)
+  }
+
+  private func isDue(_ settings: BackupSettings, now: WallTime) -> Bool {
+    guard let last = record.lastSuccess?.time, Self.isWithin(settings.interval, of: last, now)
+    else { return true }
+    guard let minute = settings.minuteOfDay else { return false }
+    func period(_ time: WallTime) -> Int64 {
+      (time.milliseconds - Int64(minute) * 60_000) / settings.interval.milliseconds
+    }
+    return period(now) > period(last)
   }
 
   /// Records an attempt as failed before it starts, so that a crash is reported and backs off.

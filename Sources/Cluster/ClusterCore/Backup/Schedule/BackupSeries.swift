@@ -65,7 +65,7 @@ public struct BackupSeries: Hashable, Sendable {
   }
 
   /// Returns nil unless the file is an automatic backup of this cluster.
-  private func origin(of name: String) -> (host: String, time: WallTime)? {
+  func origin(of name: String) -> (host: String, time: WallTime)? {
     for kind in Kind.allCases {
       guard let stem = name.removingPrefix(kind.rawValue + "-")?.split(atLast: "-")?.before,
         let host = String(stem).removingSuffix("-" + clusterID),

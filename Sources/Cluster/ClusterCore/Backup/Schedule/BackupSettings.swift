@@ -8,6 +8,13 @@ public struct BackupSettings: Hashable, Sendable {
   public var interval = Duration.seconds(12 * 3600)
   /// The number of backups that each host keeps in each destination.
   public var retention = 5
+  /// The numbers of days and of weeks whose last backup is also kept.
+  public var dailyRetention = 0
+  public var weeklyRetention = 0
+  /// The minute after midnight UTC to which the backups are aligned, if any.
+  public var minuteOfDay: Int?
+  /// Whether hosts delete expired objects in S3.
+  public var prunesS3 = true
   /// Nil for `backups` in the cluster directory.
   public var directory: String?
   public var includesVolumes = false
@@ -43,6 +50,13 @@ public struct BackupSettings: Hashable, Sendable {
     self.retention = Int(retention)
     directory = json?["directory"]?.string
     includesVolumes = volumes
+    func number(_ name: String, max: Int) -> Int? {
+      json?[name]?.int64.map { min(Swift.max(Int($0), 0), max) }
+    }
+    dailyRetention = number("dailyRetention", max: Self.retentions.upperBound) ?? 0
+    weeklyRetention = number("weeklyRetention", max: Self.retentions.upperBound) ?? 0
+    minuteOfDay = number("minuteOfDay", max: 1439)
+    prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }
     guard let s3 = json?["s3"] else { return }
@@ -57,6 +71,10 @@ public struct BackupSettings: Hashable, Sendable {
     object["enabled"] = .bool(isEnabled)
     object["intervalSeconds"] = .number(JSONNumber(interval.components.seconds))
     object["retention"] = .number(JSONNumber(Int64(retention)))
+    object["dailyRetention"] = .integer(Int64(dailyRetention))
+    object["weeklyRetention"] = .integer(Int64(weeklyRetention))
+    object["minuteOfDay"] = minuteOfDay.map { .integer(Int64($0)) }
+    object["prunesS3"] = .bool(prunesS3)
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)
     object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }
