@@ -142,6 +142,15 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == [])
   }
 
+  @Test mutating func `an unencrypted backup is reported if any member encrypts`() {
+    var record = BackupRecord(host: "c1", interval: .seconds(86_400), since: now)
+    record.lastSuccess = .init(time: now, location: "/b", sizeBytes: 1, isEncrypted: false)
+    snapshot.backups = BackupRecord(record.json).map { [$0] }
+    #expect(snapshot.ids == [])
+    snapshot.edit(1) { $0.encryptsStore = true }
+    #expect(snapshot.ids == ["BackupNotEncrypted"])
+  }
+
   @Test mutating func `a backup without some volumes is reported until a complete one follows`() {
     func record(_ host: String, days: Int64, omitted: Int) -> BackupRecord? {
       var record = BackupRecord(host: host, interval: .seconds(86_400), since: time(days: -1))

@@ -107,6 +107,28 @@ class Schedule(test_backups.Case):
         self.assertNotIn("default/db", host.run(f"touch {DIRECTORY}/backups/{removed}; keelson backups run 2>&1; keelson status"))
         self.assertNotIn(removed, files(host))
 
+    @lab.slow(25)
+    def test_an_encrypted_store_has_encrypted_automatic_backups(self):
+        host, = self.machines("m1")
+        keys = f"{DIRECTORY}/pki/store-encryption.key"
+        host.run(f"mkdir -m 700 {DIRECTORY}/pki; echo \"$(openssl rand -base64 32) # first\" > {keys}"
+                 "; keelson up --members 1; keelson store put secret plain-text-value; keelson backups run")
+        self.assertEqual(host.run(f"grep -rl plain-text-value {DIRECTORY}/backups || true"), "")
+        host.run(f"cp {DIRECTORY}/backups/* /backup; keelson backup --verify /backup"
+                 f"; openssl rand -hex 32 | cat - {keys} > /rotated; keelson down --purge")
+        self.assertIn("store encryption key file", host.fails("keelson restore /backup"))
+        host.run("keelson restore /backup --passphrase-file /rotated")
+        self.assertEqual(host.run("keelson store get secret --print-value-only"), "plain-text-value\n")
+
+    @lab.slow(20)
+    def test_a_backup_follows_a_ca_rotation(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1; keelson backups run; keelson backups __scheduled")
+        self.assertEqual(len(files(host)), 1)
+        host.run("keelson certs rotate-ca; keelson backups __scheduled")
+        saved = test_backups.untar(read(host, record(host, "localhost")["lastSuccess"]["location"]))
+        self.assertEqual(saved["cluster/pki/api-ca.crt"], (host.disk / "pki/api-ca.crt").read_bytes())
+
     @lab.slow(30)
     def test_a_backup_without_the_store_encryption_key_needs_a_decision(self):
         c1, c2, new = self.machines("c1", "c2", "new")

@@ -26,7 +26,8 @@ extension Command {
         let steps = Steps()
         if values.boolean("verify") {
           guard let path = values.operands.first else { throw BadFlag("--verify: expected a file") }
-          say(try BackupArchive.open(path, values: values, steps: steps).summary)
+          say(
+            try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
           return 0
         }
         let directory = try ClusterDirectory(clusterPath(values))
@@ -44,6 +45,11 @@ extension Command {
         }
         steps.heading(archive.summary)
         archive.omittedVolumes?.warn(about: "the backup")
+        if passphrase == nil, (try? directory.storeKey()) != nil {
+          complain(
+            "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
+          )
+        }
         await backup.recordManual(archive)
         return archive.omittedVolumes?.failure == nil ? 0 : 1
       }

@@ -56,9 +56,15 @@ struct BackupPassphrase: Sendable {
     return Bytes(bytes).text
   }
 
+  /// The entries of the file, if it is a store key file.
+  fileprivate var storeKeys: [String] {
+    text.split(byte: "\n").map { String($0.prefix { $0 != "#" }.filter { !$0.isWhitespace }) }
+      .filter { $0 == "none" || Hex.decode($0)?.count == 32 || Base64.decode($0)?.count == 32 }
+  }
+
   /// The secrets to try for decryption. An editor may have saved the file again since the backup.
   fileprivate var candidates: [Bytes] {
-    let variants = [text, text + "\n", "\u{FEFF}" + text]
+    let variants = [text, text + "\n", "\u{FEFF}" + text] + storeKeys.prefix(16)
     var seen: Set<Bytes> = [Bytes()]
     return ([secret] + variants.map { Bytes($0) }).filter { seen.insert($0).inserted }
   }
@@ -93,6 +99,24 @@ final class PassphraseCipher: BackupCipher {
       return plain
     }
     return nil
+  }
+}
+
+extension ClusterDirectory {
+  /// Returns the store's key file, each key of which decrypts the backups that it has encrypted.
+  func storeKeyFile() throws -> BackupPassphrase? {
+    let path = key("store-encryption")
+    return Files.exists(path) ? BackupPassphrase(contents: try Files.read(path)) : nil
+  }
+
+  /// Returns the key with which this host encrypts the store, as it is written in the key file.
+  func storeKey() throws -> Bytes? {
+    guard let file = try storeKeyFile() else { return nil }
+    guard let first = file.storeKeys.first else {
+      throw CommandError(
+        "\(key("store-encryption")) contains no valid key", advice: "see 'keelson help encryption'")
+    }
+    return first == "none" ? nil : Bytes(first)
   }
 }
 

@@ -41,6 +41,7 @@ extension HostHealth {
       hasAddress = try kernel.addresses(.v4).contains { $0.address == .v4(address) }
     }
     holdsAPIAddress = status.keeper?.holdsAPIAddress == true
+    encryptsStore = !plan.members.isEmpty && (try? directory.storeKey()) != nil
     reachesStore = status.reachesStore
     registration = status.keeper?.registration ?? .registered
     if let host = plan.membership?.host,

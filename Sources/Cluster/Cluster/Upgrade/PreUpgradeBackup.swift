@@ -22,7 +22,7 @@ struct PreUpgradeBackup {
   func take() async throws {
     guard plan.roles.isServer else { return }
     do {
-      let settings = try await StoredBackupSettings(from: access).settings
+      let settings = try await StoredBackupSettings(from: access).settings.effective(in: directory)
       // A snapshot is not encrypted, so it stays on the host that already has the same data.
       let (parent, format) =
         plan.hasAuthorityKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)

@@ -30,8 +30,9 @@ public enum BackupArchiveError: Error, Hashable, Sendable, CustomStringConvertib
       "decompress a compressed archive first; for a store snapshot, see 'keelson help snapshots'"
     case .newerFormat: "use the Keelson version that wrote the archive"
     case .truncated, .damaged, .invalidPath: "copy the file again, or use another backup"
-    case .passphraseRequired: "specify --passphrase-file"
-    case .wrongPassphrase: "check the file that --passphrase-file names"
+    case .passphraseRequired, .wrongPassphrase:
+      "specify --passphrase-file with the backup's passphrase; an automatic backup without one "
+        + "needs the store encryption key file of the host that wrote it"
     case .notEncrypted: "if you trust the file, omit --passphrase-file"
     case .tooManyEntries: "back up fewer volumes at a time"
     }

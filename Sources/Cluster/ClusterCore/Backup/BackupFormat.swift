@@ -22,6 +22,8 @@ public enum BackupFormat {
   /// Limits the memory for the list of checksums. It allows several terabytes of data.
   static let checksumsBytesMax = 64 << 20
 
+  public static func isEncrypted(start: Bytes) -> Bool { start.hasPrefix(BackupEncryption.magic) }
+
   static func path(_ path: String, part: Int) -> String {
     let digits = String(part)
     let zeros = String(repeating: "0", count: max(0, 6 - digits.count))

@@ -15,7 +15,23 @@ extension ClusterHealth {
 
   func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
-  var incompleteBackup: [Finding] {
+  var backupFindings: [Finding] {
+    Array([duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups].joined())
+  }
+
+  private var unencryptedBackups: [Finding] {
+    guard snapshot.hosts.contains(where: { $0.report?.encryptsStore == true }) else { return [] }
+    return scheduledBackups.filter { $0.lastSuccess?.isEncrypted == false }.map {
+      Finding(
+        .backupNotEncrypted, host: $0.host,
+        "the store is encrypted at rest, but the last backup on \($0.host) is not",
+        fix:
+          "run 'keelson backups config --passphrase-file FILE' and 'keelson backups run' on that "
+          + "host, and delete the unencrypted backups")
+    }
+  }
+
+  private var incompleteBackup: [Finding] {
     let last = scheduledBackups.compactMap(\.lastSuccess).max { $0.time < $1.time }
     guard let omitted = last?.omittedVolumes else { return [] }
     return [
@@ -25,7 +41,7 @@ extension ClusterHealth {
     ]
   }
 
-  var backupFindings: [Finding] {
+  private var failedBackups: [Finding] {
     let fix = "fix the cause, then run 'keelson backups run' on that host"
     let failures = scheduledBackups.compactMap { record in
       record.lastFailure.map {
@@ -57,7 +73,7 @@ extension ClusterHealth {
     ]
   }
 
-  var duplicateCluster: [Finding] {
+  private var duplicateCluster: [Finding] {
     guard let other = snapshot.hosts.compactMap({ $0.report?.otherCluster }).min() else {
       return []
     }

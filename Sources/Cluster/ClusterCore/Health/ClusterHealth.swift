@@ -37,7 +37,7 @@ public struct ClusterHealth: Sendable {
     let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + duplicateCluster + backupFindings + incompleteBackup)
+        + apiAddressFindings + backupFindings)
     // What a stopped, removed host observes says nothing about the cluster.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }

@@ -66,6 +66,7 @@ public struct Finding: Hashable, Sendable {
     case backupFailed = "BackupFailed"
     case backupTooOld = "BackupTooOld"
     case backupIncomplete = "BackupIncomplete"
+    case backupNotEncrypted = "BackupNotEncrypted"
     case hostNotRegistered = "HostNotRegistered"
     case hostJoining = "HostJoining"
     case versionsDiffer = "VersionsDiffer"

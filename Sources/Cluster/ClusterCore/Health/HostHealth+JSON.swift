@@ -22,6 +22,7 @@ extension HostHealth {
     reachesStore = json["reachesStore"] == true
     registration = json["registration"]?.string.flatMap(Registration.init) ?? .missing
     otherCluster = json["otherCluster"]?.string.flatMap { IPv4Address($0) }
+    encryptsStore = json["encryptsStore"] == true
     unreadableKeys = json["unreadableKeys"]?.amount ?? 0
     isHistoryFailing = json["isHistoryFailing"] == true
   }
@@ -33,7 +34,7 @@ extension HostHealth {
       "hungSupervisorPID": .integer(hungSupervisorPID),
       "holdsAPIAddress": .bool(holdsAPIAddress), "reachesStore": .bool(reachesStore),
       "registration": .string(registration.rawValue), "unreadableKeys": .integer(unreadableKeys),
-      "isHistoryFailing": .bool(isHistoryFailing),
+      "isHistoryFailing": .bool(isHistoryFailing), "encryptsStore": .bool(encryptsStore),
       "otherCluster": .optional(otherCluster?.description),
       "members": .array(members.map(\.json)), "components": .array(components.map(\.json)),
       "nodes": .array(nodes.map(\.json)), "disks": .array(disks.map(\.json)),

@@ -13,6 +13,7 @@ public struct HostHealth: Hashable, Sendable {
   public var hungSupervisorPID: Int64?
   /// Whether an interface has the address that the host joined with.
   public var hasAddress = true
+  public var encryptsStore = false
   public var holdsAPIAddress = false
   /// Whether a linearizable read from the store succeeded.
   public var reachesStore = true

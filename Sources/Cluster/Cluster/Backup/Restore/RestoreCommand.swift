@@ -42,7 +42,8 @@ extension Command {
         guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
         let steps = Steps()
         let directory = try ClusterDirectory(clusterPath(values))
-        let archive = try BackupArchive.open(values.operands[0], values: values, steps: steps)
+        let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
+        let archive = try source.verify(steps: steps)
         steps.done(
           "backup",
           "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")

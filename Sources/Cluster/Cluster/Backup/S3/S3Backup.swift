@@ -52,16 +52,15 @@ struct S3Backup {
     return archive
   }
 
-  /// Downloads and verifies the backup. A prefix selects the newest backup below it.
-  func read(passphrase: BackupPassphrase?, steps: Steps) throws -> BackupArchive {
+  /// Downloads the backup. A prefix selects the newest backup below it.
+  func download(steps: Steps) throws -> BackupSource {
     let source = location.isPrefix ? try newest() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let file = try Self.temporaryFile(in: parent)
     defer { extendLifetime(file) }
     try client.download(source, to: file.procPath, in: parent, steps: steps)
     steps.done("s3", "downloaded \(source)")
-    return try BackupArchive(
-      path: file.procPath, name: source.description, passphrase: passphrase, steps: steps)
+    return try BackupSource(path: file.procPath, name: source.description)
   }
 
   /// A file without a name disappears with this process, and so do the keys in it.
@@ -99,14 +98,5 @@ struct S3Backup {
           + "if it is a copy of an older backup, name another object")
     }
     return found
-  }
-}
-
-extension BackupArchive {
-  /// Reads and verifies the backup that a command's argument names: a file or an `s3://` URL.
-  static func open(_ argument: String, values: FlagValues, steps: Steps) throws -> BackupArchive {
-    let passphrase = try values.backupPassphrase()
-    return try S3Backup(argument, values: values)?.read(passphrase: passphrase, steps: steps)
-      ?? BackupArchive(path: argument, passphrase: passphrase, steps: steps)
   }
 }

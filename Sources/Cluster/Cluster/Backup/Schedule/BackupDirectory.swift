@@ -79,6 +79,13 @@ extension ClusterDirectory {
 
 extension BackupSettings {
   var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
+
+  /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
+  func effective(in directory: ClusterDirectory) throws -> BackupSettings {
+    var settings = self
+    settings.passphrase = try passphrase ?? directory.storeKey()
+    return settings
+  }
 }
 
 extension ClusterPlan {

@@ -102,7 +102,8 @@ struct BackupSettingsFlags {
   }
 
   /// Describes the settings without their secrets.
-  static func summary(_ settings: BackupSettings, directory: ClusterDirectory) -> String {
+  static func summary(_ settings: BackupSettings, directory: ClusterDirectory) throws -> String {
+    let usesStoreKey = try settings.passphrase == nil && directory.storeKey() != nil
     func state(_ isOn: Bool) -> String { isOn ? "on" : "off" }
     let s3 = settings.s3.map { "\($0.location) at \($0.access.endpoint) (\($0.access.region))" }
     let time = settings.minuteOfDay.map {
@@ -113,7 +114,11 @@ struct BackupSettingsFlags {
       ["Retention:", "\(settings.retention)"],
       ["Directory:", settings.directory ?? directory.backups],
       ["Volumes:", state(settings.includesVolumes)],
-      ["Encryption:", state(settings.passphrase != nil)], ["S3:", s3 ?? "off"],
+      [
+        "Encryption:",
+        usesStoreKey
+          ? "on, with this host's store encryption key" : state(settings.passphrase != nil),
+      ], ["S3:", s3 ?? "off"],
       ["S3 pruning:", state(settings.prunesS3)], ["Time of day:", time ?? "any"],
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
     ])

@@ -52,11 +52,13 @@ extension Command {
         try await stored.save(to: access)
         try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
       }
-      say(BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
+      say(try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
       if stored.settings.s3 != nil, stored.settings.passphrase == nil {
-        complain(
-          "Warning: the backups in S3 are not encrypted, and contain the cluster's keys and "
-            + "Secrets; use --passphrase-file")
+        let risk =
+          try directory.storeKey() == nil
+          ? "are not encrypted, and contain the cluster's keys and Secrets;"
+          : "cannot be restored without the store encryption key; keep a copy elsewhere, or"
+        complain("Warning: the backups in S3 \(risk) use --passphrase-file")
       }
       return 0
     }

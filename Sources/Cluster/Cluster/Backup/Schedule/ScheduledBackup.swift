@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
+import Crypto
 import EtcdAPI
 import EventLoop
 import JSON
@@ -61,7 +62,8 @@ struct ScheduledBackup {
     _ schedule: inout BackupSchedule, isForced: Bool
   ) async throws -> BackupRecord.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
-    let (settings, now) = (stored.settings, Machine.wallTime())
+    let (settings, now) = (try stored.settings.effective(in: directory), Machine.wallTime())
+    schedule.observeKeys(try keysDigest())
     let decided = schedule.decide(settings, revision: stored.revision, now: now)
     let action = isForced ? .backUp : decided
     if action == .wait { return nil }
@@ -80,7 +82,8 @@ struct ScheduledBackup {
     let location = try upload(archive, settings, &schedule.s3Retention)
     let success = BackupRecord.Success(
       time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
-      sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes)
+      sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
+      isEncrypted: archive.isEncrypted)
     schedule.succeed(success)
     return success
   }
@@ -140,6 +143,12 @@ struct ScheduledBackup {
       among: names, of: series, newest: BackupDirectory.name(of: archive.name),
       missingVolumes: archive.volumeIndex?.failures.keys.sorted() ?? [], settings: settings,
       currentHosts: hosts)
+  }
+
+  private func keysDigest() throws -> String {
+    let authorities = try plan.domains.map { try Files.read(directory.certificate($0.authority)) }
+    let keys = Bytes(joining: authorities + [try directory.storeKey() ?? Bytes()])
+    return Hex.encode(Digest.hash(keys, .sha256))
   }
 
   private func hostNames() throws -> Set<String> {

@@ -21,10 +21,14 @@ public struct BackupRecord: Hashable, Sendable {
     public let location: String
     public let sizeBytes: Int64
     public let omittedVolumes: OmittedVolumes?
+    /// Nil if it was not recorded.
+    public let isEncrypted: Bool?
 
     public init(
-      time: WallTime, location: String, sizeBytes: Int64, omittedVolumes: OmittedVolumes? = nil
+      time: WallTime, location: String, sizeBytes: Int64, omittedVolumes: OmittedVolumes? = nil,
+      isEncrypted: Bool? = nil
     ) {
+      self.isEncrypted = isEncrypted
       self.omittedVolumes = omittedVolumes
       self.time = time
       self.location = location
@@ -69,7 +73,8 @@ public struct BackupRecord: Hashable, Sendable {
       lastSuccess = Success(
         time: time, location: success["location"]?.string ?? "",
         sizeBytes: success["sizeBytes"]?.int64 ?? 0,
-        omittedVolumes: OmittedVolumes(success["omittedVolumes"]))
+        omittedVolumes: OmittedVolumes(success["omittedVolumes"]),
+        isEncrypted: success["isEncrypted"]?.bool)
     }
     if let failure = json?["lastFailure"], let time = Self.time(failure["time"]) {
       lastFailure = Failure(
@@ -89,6 +94,7 @@ public struct BackupRecord: Hashable, Sendable {
         "time": .string($0.time.rfc3339), "location": .string($0.location),
         "sizeBytes": .number(JSONNumber($0.sizeBytes)),
         "omittedVolumes": $0.omittedVolumes?.json ?? .null,
+        "isEncrypted": $0.isEncrypted.map(JSONValue.bool) ?? .null,
       ]
     }
     object["lastFailure"] = lastFailure.map {

@@ -10,6 +10,9 @@ public struct BackupSchedule: Hashable, Sendable {
   /// The path of a verified backup that has not been uploaded yet.
   private var pendingUpload: String?
   private var pendingSince: WallTime?
+  private var keysDigest: String?
+  /// Whether a backup is due before the end of the interval.
+  private var isOutdated = false
   public var localRetention = BackupRetention(.none)
   public var s3Retention = BackupRetention(.none)
 
@@ -51,8 +54,16 @@ public struct BackupSchedule: Hashable, Sendable {
     return .upload(path: pendingUpload)
   }
 
+  /// Makes a backup due if the CAs or the store's key have changed, because the user may then
+  /// discard the keys that the last backup needs.
+  public mutating func observeKeys(_ digest: String) {
+    if let keysDigest, keysDigest != digest { (isOutdated, pendingUpload) = (true, nil) }
+    keysDigest = digest
+  }
+
   private func isDue(_ settings: BackupSettings, now: WallTime) -> Bool {
-    guard let last = record.lastSuccess?.time, Self.isWithin(settings.interval, of: last, now)
+    guard !isOutdated, let last = record.lastSuccess?.time,
+      Self.isWithin(settings.interval, of: last, now)
     else { return true }
     guard let minute = settings.minuteOfDay else { return false }
     func period(_ time: WallTime) -> Int64 {
@@ -75,6 +86,7 @@ public struct BackupSchedule: Hashable, Sendable {
 
   public mutating func succeed(_ success: BackupRecord.Success) {
     (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
+    isOutdated = false
   }
 
   public mutating func fail(_ message: String, now: WallTime) {
@@ -94,6 +106,7 @@ public struct BackupSchedule: Hashable, Sendable {
     self.record = record
     localRetention = BackupRetention(json?["localRetention"])
     s3Retention = BackupRetention(json?["s3Retention"])
+    (keysDigest, isOutdated) = (json?["keysDigest"]?.string, json?["isOutdated"]?.bool == true)
     settingsRevision = json?["settingsRevision"]?.int64 ?? 0
     pendingUpload = json?["pendingUpload"]?.string
     pendingSince = json?["pendingSince"]?.string.flatMap { WallTime(rfc3339: $0) }
@@ -107,6 +120,8 @@ public struct BackupSchedule: Hashable, Sendable {
     object["pendingSince"] = pendingSince.map { .string($0.rfc3339) }
     object["localRetention"] = localRetention.json
     object["s3Retention"] = s3Retention.json
+    object["keysDigest"] = keysDigest.map(JSONValue.string)
+    object["isOutdated"] = .bool(isOutdated)
     return .object(object)
   }
 }

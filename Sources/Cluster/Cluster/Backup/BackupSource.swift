@@ -1,0 +1,40 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// An open backup file that has not been verified, and its passphrase.
+final class BackupSource {
+  let name: String
+  let file: FileDescriptor
+  private(set) var passphrase: BackupPassphrase?
+
+  init(path: String, name: String, passphrase: BackupPassphrase? = nil) throws {
+    do throws(Errno) {
+      file = try Files.open(path, [.read, .nonblocking])
+    } catch {
+      throw CommandError("cannot read the backup \(name): \(error)")
+    }
+    (self.name, self.passphrase) = (name, passphrase)
+  }
+
+  /// Opens the backup that a command's argument names: a file or an `s3://` URL.
+  static func open(_ argument: String, values: FlagValues, steps: Steps) throws -> BackupSource {
+    let passphrase = try values.backupPassphrase()
+    let source =
+      try S3Backup(argument, values: values)?.download(steps: steps)
+      ?? BackupSource(path: argument, name: argument)
+    source.passphrase = passphrase
+    // The verification reports a file that cannot be read.
+    if passphrase == nil, let start = try? source.file.read(64, at: 0),
+      BackupFormat.isEncrypted(start: start)
+    {
+      source.passphrase = try ClusterDirectory(clusterPath(values)).storeKeyFile()
+    }
+    return source
+  }
+
+  func verify(steps: Steps?) throws -> BackupArchive {
+    try BackupArchive(path: file.procPath, name: name, passphrase: passphrase, steps: steps)
+  }
+}
