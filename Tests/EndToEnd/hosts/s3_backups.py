@@ -202,6 +202,16 @@ class Providers(ProxiedCase):
         self.assertNotIn("Warning", host.run("keelson backups config --s3-prune=false; keelson backups run 2>&1"))
         self.assertEqual(len(self.keys()), 3)
 
+    def test_a_restored_copy_uploads_nothing_until_it_is_told_to(self):
+        old, new = self.machines("old", "new")
+        old.run("keelson up --members 1; keelson backups config --s3 s3://bucket --retention 1; keelson backups run")
+        old.power_off()
+        original = self.keys()
+        new.run("keelson restore s3://bucket/; keelson backups run")
+        self.assertEqual((self.keys(), test_backups.findings(new)), (original, ["BackupsPaused"]))
+        new.run("keelson backups config --resume")
+        lab.until(lambda: self.keys() != original and not test_backups.findings(new), new.logs)
+
 
 @lab.slow(120)
 class Drill(Case):

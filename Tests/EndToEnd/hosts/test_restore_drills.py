@@ -75,3 +75,9 @@ class OtherSite(Case):
         new.run("keelson restore /backup.tar")
         new.kubectl("create", "configmap", "audited")
         lab.until(lambda: b"audited" in read(new, "/var/log/audit.log"), "the audit event")
+
+    @lab.slow(20)
+    def test_status_shows_the_restored_backup_and_the_schedule(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1; keelson backup /backup.tar; keelson down --purge; keelson restore /backup.tar")
+        self.assertRegex(host.run("keelson status"), r"Backup: .* ago, /backup.tar\n")

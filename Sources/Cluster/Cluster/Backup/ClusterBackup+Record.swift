@@ -6,8 +6,8 @@ import JSON
 import StoreClient
 
 extension ClusterBackup {
-  /// Records a manual backup for `keelson status`. It has a key of its own, so that it neither
-  /// delays the next scheduled backup nor hides the failure of one.
+  /// Records a manual or restored backup for `keelson status`. It has a key of its own, so that it
+  /// neither delays the next scheduled backup nor hides the failure of one.
   func recordManual(_ archive: BackupArchive) async {
     // A store without a cluster contains only the user's keys.
     guard !plan.isStoreOnly else { return }

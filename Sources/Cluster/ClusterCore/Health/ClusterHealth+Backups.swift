@@ -16,7 +16,9 @@ extension ClusterHealth {
   func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
   var backupFindings: [Finding] {
-    Array([duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups].joined())
+    Array(
+      [duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups]
+        .joined())
   }
 
   private var unencryptedBackups: [Finding] {
@@ -29,6 +31,11 @@ extension ClusterHealth {
           "run 'keelson backups config --passphrase-file FILE' and 'keelson backups run' on that "
           + "host, and delete the unencrypted backups")
     }
+  }
+
+  private var pausedBackups: [Finding] {
+    guard scheduledBackups.contains(where: \.isPaused) else { return [] }
+    return [Finding(.backupsPaused, BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)]
   }
 
   private var incompleteBackup: [Finding] {

@@ -67,6 +67,7 @@ public struct Finding: Hashable, Sendable {
     case backupTooOld = "BackupTooOld"
     case backupIncomplete = "BackupIncomplete"
     case backupNotEncrypted = "BackupNotEncrypted"
+    case backupsPaused = "BackupsPaused"
     case hostNotRegistered = "HostNotRegistered"
     case hostJoining = "HostJoining"
     case versionsDiffer = "VersionsDiffer"

@@ -83,7 +83,12 @@ struct ClusterRestore {
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
         .run()
-    case .startCluster: _ = try await start.run(holding: try lock.duplicate())
+    case .startCluster:
+      let plan = try await start.run(holding: try lock.duplicate())
+      guard !plan.isStoreOnly else { return }
+      try await ScheduledBackup(plan: plan, directory: directory, loop: loop)
+        .continueAfterRestore(isNewHost: directory.restoreJournal()?.isNewHost != false)
+      await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManual(archive)
     case .removeJournal:
       try Files.remove(directory.restoreJournalFile)
       try Files.syncFolder(directory.run)

@@ -80,10 +80,13 @@ extension ClusterDirectory {
 extension BackupSettings {
   var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
 
+  static func warnAboutPause() { complain("Warning: \(pauseMessage); \(pauseFix)") }
+
   /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
   func effective(in directory: ClusterDirectory) throws -> BackupSettings {
     var settings = self
     settings.passphrase = try passphrase ?? directory.storeKey()
+    if isPaused { (settings.directory, settings.s3) = (nil, nil) }
     return settings
   }
 }

@@ -29,6 +29,8 @@ struct BackupSettingsFlags {
       "s3", .text,
       help: "also upload the backups to s3://BUCKET/PREFIX, with the credentials in "
         + "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY; \"\" turns uploads off")
+    flags.declare(
+      "resume", .boolean, help: "after a restore on a new host, use the directory and S3 again")
     S3Flags.declare(in: &flags)
   }
 
@@ -99,6 +101,10 @@ struct BackupSettingsFlags {
       throw BadFlag("--\(flag) requires --s3 s3://BUCKET/PREFIX")
     }
     if values.isGiven("s3") { settings.s3 = try values.givenText("s3").map(destination) }
+    let hasInheritedDestination =
+      settings.s3 != nil && !values.isGiven("s3")
+      || settings.directory != nil && !values.isGiven("directory")
+    if values.boolean("resume") || !hasInheritedDestination { settings.isPaused = false }
   }
 
   /// Describes the settings without their secrets.

@@ -53,6 +53,7 @@ extension Command {
         try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
       }
       say(try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
+      if stored.settings.isPaused { BackupSettings.warnAboutPause() }
       if stored.settings.s3 != nil, stored.settings.passphrase == nil {
         let risk =
           try directory.storeKey() == nil
@@ -74,6 +75,7 @@ extension Command {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: Steps())
       if let success = try await backup.run(isForced: true) {
         say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
+        if backup.savedSchedule().record.isPaused { BackupSettings.warnAboutPause() }
         success.omittedVolumes?.warn(about: "the backup")
         if success.omittedVolumes?.failure != nil { return 1 }
       }

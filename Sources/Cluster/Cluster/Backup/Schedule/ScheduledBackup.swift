@@ -24,6 +24,8 @@ struct ScheduledBackup {
   /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
   /// for a running one.
   func run(isForced: Bool) async throws -> BackupRecord.Success? {
+    // The restore has yet to pause the uploads.
+    try directory.requireNoRestore()
     let lock = try Files.open(lockFile, [.write, .create])
     defer { extendLifetime(lock) }
     if try !lock.tryLock() {
@@ -44,6 +46,21 @@ struct ScheduledBackup {
       await publish(schedule.record)
       throw error
     }
+  }
+
+  /// Publishes this host's state in a restored store. On a new host, it also pauses the use of
+  /// destinations that the original cluster may still be using.
+  func continueAfterRestore(isNewHost: Bool) async throws {
+    var stored = try await StoredBackupSettings(from: access)
+    if isNewHost, stored.settings.s3 != nil || stored.settings.directory != nil {
+      stored.settings.isPaused = true
+      try await stored.save(to: access)
+    }
+    if stored.settings.isPaused { BackupSettings.warnAboutPause() }
+    var schedule = savedSchedule()
+    _ = schedule.decide(stored.settings, revision: stored.revision, now: Machine.wallTime())
+    try save(schedule)
+    await publish(schedule.record)
   }
 
   /// While a backup runs, the saved state describes it as interrupted.

@@ -13,6 +13,8 @@ public struct BackupRecord: Hashable, Sendable {
   public var lastSuccess: Success?
   /// The last failure, if no backup has succeeded after it.
   public var lastFailure: Failure?
+  /// The value of `BackupSettings.isPaused`.
+  public var isPaused = false
 
   /// A backup that was written and verified.
   public struct Success: Hashable, Sendable {
@@ -69,6 +71,7 @@ public struct BackupRecord: Hashable, Sendable {
     }
     let seconds = json?["intervalSeconds"]?.int64 ?? 0
     self.init(host: host, interval: seconds > 0 ? .seconds(seconds) : nil, since: since)
+    isPaused = json?["paused"]?.bool == true
     if let success = json?["lastSuccess"], let time = Self.time(success["time"]) {
       lastSuccess = Success(
         time: time, location: success["location"]?.string ?? "",
@@ -103,6 +106,7 @@ public struct BackupRecord: Hashable, Sendable {
         "count": .number(JSONNumber(Int64($0.count))),
       ]
     }
+    if isPaused { object["paused"] = true }
     return .object(object)
   }
 

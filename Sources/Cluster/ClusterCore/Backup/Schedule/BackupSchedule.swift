@@ -38,6 +38,8 @@ public struct BackupSchedule: Hashable, Sendable {
     let isChanged = revision != settingsRevision
     if settings.isEnabled, record.interval == nil { record.since = now }
     record.interval = settings.isEnabled ? settings.interval : nil
+    if record.isPaused, !settings.isPaused { isOutdated = true }
+    record.isPaused = settings.isPaused
     // The file may lack the encryption that the new settings require.
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }

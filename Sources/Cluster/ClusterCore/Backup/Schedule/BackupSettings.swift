@@ -21,7 +21,14 @@ public struct BackupSettings: Hashable, Sendable {
   public var passphrase: Bytes?
   /// The location to which each backup is also uploaded.
   public var s3: S3Destination?
+  /// Whether `directory` and `s3` are ignored, because they may belong to the original of this
+  /// restored cluster.
+  public var isPaused = false
 
+  public static let pauseMessage =
+    "since the restore, scheduled backups stay in the cluster directory"
+  public static let pauseFix =
+    "if this cluster replaces the original, run 'keelson backups config --resume'"
   public static let key = "/backup-settings"
   public static let intervals = Duration.seconds(60)...Duration.seconds(366 * 86_400)
   public static let retentions = 1...10_000
@@ -56,6 +63,7 @@ public struct BackupSettings: Hashable, Sendable {
     dailyRetention = number("dailyRetention", max: Self.retentions.upperBound) ?? 0
     weeklyRetention = number("weeklyRetention", max: Self.retentions.upperBound) ?? 0
     minuteOfDay = number("minuteOfDay", max: 1439)
+    isPaused = json?["paused"]?.bool == true
     prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }
@@ -75,6 +83,7 @@ public struct BackupSettings: Hashable, Sendable {
     object["weeklyRetention"] = .integer(Int64(weeklyRetention))
     object["minuteOfDay"] = minuteOfDay.map { .integer(Int64($0)) }
     object["prunesS3"] = .bool(prunesS3)
+    object["paused"] = .bool(isPaused)
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)
     object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }
