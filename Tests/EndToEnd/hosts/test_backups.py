@@ -86,7 +86,7 @@ class Format(Case):
         for name in "store.tar", "store.tar.enc", "passphrase":
             write(host, f"/{name}", (SAMPLES / name).read_bytes())
         for name, flags in ("store.tar", ""), ("store.tar.enc", "--passphrase-file /passphrase"):
-            host.run(f"keelson restore /{name} {flags}")
+            host.run(f"keelson restore --rehearse /{name} {flags}; keelson restore /{name} {flags}")
             self.assertEqual(host.run("keelson store get greeting --print-value-only"), "hello\n")
             host.run("keelson store down --purge")
 

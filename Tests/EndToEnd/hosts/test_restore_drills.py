@@ -1,9 +1,12 @@
-"""Restores beside a running cluster and at another site."""
+"""Rehearsals, and restores beside a running cluster and at another site."""
+
+import subprocess
 
 import lab
 from machines import API_ADDRESS, Writer
-from test_backups import DIRECTORY, Case, findings, read, untar, with_checksums, write
+from test_backups import DIRECTORY, Case, findings, read, tar, untar, with_checksums, write
 from test_lifecycle import is_stopped
+from test_scheduled_backups import claim, create, stateful_set
 
 POLICY = b"{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}\n"
 AUDIT = "--apiserver-flag audit-policy-file=/etc/policy.yaml --apiserver-flag audit-log-path=/var/log/audit.log"
@@ -81,3 +84,55 @@ class OtherSite(Case):
         host, = self.machines("m1")
         host.run("keelson up --members 1; keelson backup /backup.tar; keelson down --purge; keelson restore /backup.tar")
         self.assertRegex(host.run("keelson status"), r"Backup: .* ago, /backup.tar\n")
+
+
+class Rehearsal(Case):
+    DEFINITION = {
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "items.example.com"},
+        "spec": {"group": "example.com", "scope": "Cluster", "names": {"plural": "items", "kind": "Item"}, "versions": [
+            {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}
+
+    def namespaces(self, host):
+        return set(host.run("readlink /proc/[0-9]*/ns/net 2> /dev/null || true").split())
+
+    @lab.slow(45)
+    def test_on_a_production_host(self):
+        host, = self.machines("c1")
+        write(host, "/etc/policy.yaml", POLICY)
+        host.run(f"keelson init --api-address {API_ADDRESS} {AUDIT}")
+        create(host, claim("files"), stateful_set("idle", "exec sleep 3600", ["files"]), self.DEFINITION)
+        host.kubectl("rollout", "status", "statefulset/idle")
+        create(host, *({"apiVersion": "example.com/v1", "kind": "Item", "metadata": {"name": f"i{n}"}} for n in range(210)))
+        stored = len(host.run("keelson store get /registry/ --prefix --keys-only").split())
+        host.run("keelson backup /plain.tar; keelson backup /backup.tar --volumes")
+        before = host.traces(), self.namespaces(host)
+        with Writer(host) as writer:
+            output = host.run("keelson restore --rehearse /backup.tar")
+            writer.goes_on()
+        self.assertRegex(output, r"passed: \d+ objects and 1 volume\.")
+        self.assertGreaterEqual(int(output.split("passed: ")[1].split()[0]), stored)
+        self.assertNotIn(b"limit=200", read(host, "/var/log/audit.log"))
+        self.assertIn("- the data of the PVC default/files", host.run("keelson restore --rehearse /plain.tar"))
+
+        files = untar(read(host, "/backup.tar"))
+        for name, contents, message in [("volumes/1.tar", tar({"other": b""}), "the data of default/files"),
+                                        ("cluster/pki/flag.audit-policy-file", b"{", "--audit-policy-file"),
+                                        ("store/snapshot.db", b"x" * 9000, "the store snapshot")]:
+            write(host, "/bad.tar", with_checksums(files | {name: contents}))
+            self.assertIn(message, host.fails("keelson restore --rehearse /bad.tar"))
+
+        command = host.command("echo $$ > /client; exec keelson restore --rehearse /backup.tar")
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as killed:
+            next(line for line in killed.stdout if "ready" in line)
+            host.run("kill -9 $(cat /client) || true")
+        lab.until(lambda: (host.traces(), self.namespaces(host)) == before, lambda: host.traces() ^ before[0])
+        host.run("test ! -e /dev/shm/rehearsal; keelson status")
+
+    def test_the_schedule_reports_a_backup_that_cannot_be_read(self):
+        host, = self.machines("m1")
+        key = "/registry/configmaps/default/broken"
+        host.run(f"keelson up --members 1; keelson store put {key} '{{'")
+        self.assertIn("the rehearsal failed", host.fails("keelson backups run"))
+        self.assertIn("BackupRehearsalFailed", findings(host))
+        self.assertRegex(host.run(f"keelson store del {key}; keelson backups run; keelson status"), "Rehearsal: +passed")
+        self.assertNotIn("rehearsal", host.run("keelson backups run"))

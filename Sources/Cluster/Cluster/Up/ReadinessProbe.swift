@@ -23,7 +23,7 @@ enum Readiness: Hashable {
 
 /// Asks the processes of a cluster on this host whether they are ready.
 struct ReadinessProbe: Sendable {
-  private let http: HTTPClient
+  let http: HTTPClient
 
   private static let timeout = Duration.seconds(2)
 
@@ -33,14 +33,16 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
-  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) throws(CryptoError) {
+  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20)
+    throws(CryptoError)
+  {
     let administrator = TLSCredentials(
       certificateFile: folder.certificate("api/kubernetes-admin"),
       privateKeyFile: folder.key("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
         administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
-    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: bodyBytesMax)
   }
 
   /// `check` is the path of a single check, such as `/etcd`.

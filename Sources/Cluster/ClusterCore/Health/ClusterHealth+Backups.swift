@@ -17,7 +17,7 @@ extension ClusterHealth {
 
   var backupFindings: [Finding] {
     Array(
-      [duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups]
+      [duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups, failedRehearsals]
         .joined())
   }
 
@@ -36,6 +36,22 @@ extension ClusterHealth {
   private var pausedBackups: [Finding] {
     guard scheduledBackups.contains(where: \.isPaused) else { return [] }
     return [Finding(.backupsPaused, BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)]
+  }
+
+  var rehearsalText: String? {
+    scheduledBackups.compactMap(\.lastRehearsal).max { $0.time < $1.time }.map {
+      "\($0.outcome.rawValue) \(Units.duration(seconds: age(of: $0.time))) ago: \($0.message)"
+    }
+  }
+
+  private var failedRehearsals: [Finding] {
+    scheduledBackups.compactMap { record in
+      guard let result = record.lastRehearsal, result.outcome == .failed else { return nil }
+      return Finding(
+        .rehearsalFailed, host: record.host,
+        "the rehearsal of a backup on \(record.host) failed: \(result.message)",
+        fix: "fix the cause, then run 'keelson backups run' on that host")
+    }
   }
 
   private var incompleteBackup: [Finding] {

@@ -18,6 +18,7 @@ extension ClusterHealth {
       facts.append(["Virtual IP:", "\(api.address), holder \(holders)"])
     }
     if !snapshot.omitsOtherHosts { facts.append(["Backup:", backupText]) }
+    if let rehearsalText { facts.append(["Rehearsal:", rehearsalText]) }
     let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
     let parts = [
       TextTable.indented.text(facts.map { $0.map(\.printable) }),

@@ -68,6 +68,7 @@ public struct Finding: Hashable, Sendable {
     case backupIncomplete = "BackupIncomplete"
     case backupNotEncrypted = "BackupNotEncrypted"
     case backupsPaused = "BackupsPaused"
+    case rehearsalFailed = "BackupRehearsalFailed"
     case hostNotRegistered = "HostNotRegistered"
     case hostJoining = "HostJoining"
     case versionsDiffer = "VersionsDiffer"

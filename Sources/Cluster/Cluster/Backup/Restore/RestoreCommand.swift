@@ -33,6 +33,10 @@ extension Command {
     flags.declare(
       "allow-unencrypted", .boolean,
       help: "restore a backup from a host without a store member, without encrypting the store")
+    flags.declare(
+      "rehearse", .boolean,
+      help: "only test the backup in an isolated network, without changing this host or its cluster"
+    )
     VolumeRestore.declareFlags(in: &flags)
     S3Flags.declare(in: &flags)
     return flags
@@ -43,6 +47,12 @@ extension Command {
         let steps = Steps()
         let directory = try ClusterDirectory(clusterPath(values))
         let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
+        if values.boolean("rehearse") {
+          let result = try RehearsalProcess.run(source, printsSteps: true)
+          try result.requirePassed()
+          steps.heading("The rehearsal passed: \(result.message).")
+          return 0
+        }
         let archive = try source.verify(steps: steps)
         steps.done(
           "backup",

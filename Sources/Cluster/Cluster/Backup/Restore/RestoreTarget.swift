@@ -55,7 +55,7 @@ struct RestoreTarget {
     }
   }
 
-  private static func plan(in archive: BackupArchive) throws -> ClusterPlan {
+  static func plan(in archive: BackupArchive) throws -> ClusterPlan {
     let plan: ClusterPlan
     do throws(ClusterPlan.Failure) {
       plan = try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes())

@@ -15,6 +15,9 @@ struct BackupSettingsFlags {
       "retention", .integer, help: "number of backups that each host keeps (initially 5)")
     flags.declare(
       "at", .text, help: "time of day of a backup, as HH:MM in UTC; \"\" selects any time")
+    flags.declare(
+      "rehearsal-interval", .duration,
+      help: "time between tests of a new backup (initially 168h); 0 turns them off")
     flags.declare("keep-daily", .integer, help: "also keep the last backup of this many days")
     flags.declare("keep-weekly", .integer, help: "also keep the last backup of this many weeks")
     flags.declare("s3-prune", .boolean, help: "delete expired backups in S3 (initially true)")
@@ -52,6 +55,13 @@ struct BackupSettingsFlags {
       guard BackupSettings.intervals.contains(settings.interval) else {
         throw BadFlag("--interval: must be between 1m and 8784h")
       }
+    }
+    if values.isGiven("rehearsal-interval") {
+      let interval = values.duration("rehearsal-interval")
+      guard interval == .zero || BackupSettings.intervals.contains(interval) else {
+        throw BadFlag("--rehearsal-interval: must be 0, or between 1m and 8784h")
+      }
+      settings.rehearsalInterval = .seconds(interval.components.seconds)
     }
     if values.isGiven("at") { settings.minuteOfDay = try values.givenText("at").map(minuteOfDay) }
     let seconds = settings.interval.components.seconds
@@ -127,6 +137,10 @@ struct BackupSettingsFlags {
       ], ["S3:", s3 ?? "off"],
       ["S3 pruning:", state(settings.prunesS3)], ["Time of day:", time ?? "any"],
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
+      [
+        "Rehearsal:",
+        settings.rehearsalInterval == .zero ? "off" : "every \(settings.rehearsalInterval.goText)",
+      ],
     ])
   }
 

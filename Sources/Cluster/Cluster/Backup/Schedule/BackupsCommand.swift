@@ -8,7 +8,8 @@ extension Command {
   public static let backups = Command(
     CommandTable(
       program: "keelson backups", summary: "List and configure scheduled backups.",
-      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled], defaultVerb: "list"),
+      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled, RehearsalProcess.command],
+      defaultVerb: "list"),
     name: "backups")
 
   private static let backupsList = Command(
@@ -75,8 +76,10 @@ extension Command {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: Steps())
       if let success = try await backup.run(isForced: true) {
         say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
-        if backup.savedSchedule().record.isPaused { BackupSettings.warnAboutPause() }
+        let record = backup.savedSchedule().record
+        if record.isPaused { BackupSettings.warnAboutPause() }
         success.omittedVolumes?.warn(about: "the backup")
+        if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
         if success.omittedVolumes?.failure != nil { return 1 }
       }
       return 0

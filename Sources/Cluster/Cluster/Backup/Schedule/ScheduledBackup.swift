@@ -102,6 +102,14 @@ struct ScheduledBackup {
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
       isEncrypted: archive.isEncrypted)
     schedule.succeed(success)
+    if schedule.needsRehearsal(settings, now: now) {
+      try save(schedule)
+      let source = try BackupSource(
+        path: path, name: path, passphrase: settings.passphrase.map(BackupPassphrase.init(secret:)))
+      let result = try RehearsalProcess.run(source, printsSteps: false)
+      steps?.done("rehearsal", "\(result.outcome.rawValue): \(result.message)")
+      schedule.finishRehearsal(result)
+    }
     return success
   }
 

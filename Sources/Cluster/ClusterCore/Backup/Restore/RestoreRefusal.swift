@@ -47,8 +47,10 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
         + "'keelson reset'"
     case .clockIsBehind: "correct the clock"
     case .serversRespond:
-      "run 'keelson down' on each of these hosts; if another program is responding, use --force"
-    case .apiAddressInUse: "stop that host, or set --api-address to another address or to none"
+      "run 'keelson down' on each of these hosts; if another program is responding, use --force; "
+        + "to test a backup, use --rehearse"
+    case .apiAddressInUse:
+      "stop that host, or set --api-address to another address or to none; to test a backup, use --rehearse"
     case .diskIsFull: "free up disk space, or choose another --dir"
     case .hostWasRemoved: "run 'keelson reset --force' first (volumes are kept)"
     case .conflict: "use a different --name or --address; to replace that node, use both of its own"

@@ -13,6 +13,7 @@ public struct BackupRecord: Hashable, Sendable {
   public var lastSuccess: Success?
   /// The last failure, if no backup has succeeded after it.
   public var lastFailure: Failure?
+  public var lastRehearsal: RehearsalResult?
   /// The value of `BackupSettings.isPaused`.
   public var isPaused = false
 
@@ -72,6 +73,7 @@ public struct BackupRecord: Hashable, Sendable {
     let seconds = json?["intervalSeconds"]?.int64 ?? 0
     self.init(host: host, interval: seconds > 0 ? .seconds(seconds) : nil, since: since)
     isPaused = json?["paused"]?.bool == true
+    lastRehearsal = RehearsalResult(json?["lastRehearsal"])
     if let success = json?["lastSuccess"], let time = Self.time(success["time"]) {
       lastSuccess = Success(
         time: time, location: success["location"]?.string ?? "",
@@ -107,6 +109,7 @@ public struct BackupRecord: Hashable, Sendable {
       ]
     }
     if isPaused { object["paused"] = true }
+    object["lastRehearsal"] = lastRehearsal?.json
     return .object(object)
   }
 

@@ -40,6 +40,7 @@ public struct BackupSchedule: Hashable, Sendable {
     record.interval = settings.isEnabled ? settings.interval : nil
     if record.isPaused, !settings.isPaused { isOutdated = true }
     record.isPaused = settings.isPaused
+    if settings.rehearsalInterval == .zero { record.lastRehearsal = nil }
     // The file may lack the encryption that the new settings require.
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }
@@ -90,6 +91,15 @@ public struct BackupSchedule: Hashable, Sendable {
     (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
     isOutdated = false
   }
+
+  /// Whether a new backup must be rehearsed. Each one is until a rehearsal passes.
+  public func needsRehearsal(_ settings: BackupSettings, now: WallTime) -> Bool {
+    let passed = record.lastRehearsal.flatMap { $0.outcome == .passed ? $0.time : nil }
+    return settings.rehearsalInterval > .zero
+      && !Self.isWithin(settings.rehearsalInterval, of: passed, now)
+  }
+
+  public mutating func finishRehearsal(_ result: RehearsalResult) { record.lastRehearsal = result }
 
   public mutating func fail(_ message: String, now: WallTime) {
     record.lastFailure = BackupRecord.Failure(

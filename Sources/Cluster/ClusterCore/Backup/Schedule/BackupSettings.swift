@@ -13,6 +13,8 @@ public struct BackupSettings: Hashable, Sendable {
   public var weeklyRetention = 0
   /// The minute after midnight UTC to which the backups are aligned, if any.
   public var minuteOfDay: Int?
+  /// The time between rehearsals on each host. Zero turns them off.
+  public var rehearsalInterval = Duration.seconds(7 * 86_400)
   /// Whether hosts delete expired objects in S3.
   public var prunesS3 = true
   /// Nil for `backups` in the cluster directory.
@@ -64,6 +66,7 @@ public struct BackupSettings: Hashable, Sendable {
     weeklyRetention = number("weeklyRetention", max: Self.retentions.upperBound) ?? 0
     minuteOfDay = number("minuteOfDay", max: 1439)
     isPaused = json?["paused"]?.bool == true
+    if let seconds = number("rehearsalSeconds", max: .max) { rehearsalInterval = .seconds(seconds) }
     prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }
@@ -84,6 +87,7 @@ public struct BackupSettings: Hashable, Sendable {
     object["minuteOfDay"] = minuteOfDay.map { .integer(Int64($0)) }
     object["prunesS3"] = .bool(prunesS3)
     object["paused"] = .bool(isPaused)
+    object["rehearsalSeconds"] = .integer(rehearsalInterval.components.seconds)
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)
     object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }

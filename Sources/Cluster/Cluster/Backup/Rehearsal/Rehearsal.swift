@@ -1,0 +1,66 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+
+/// The checks of `keelson restore --rehearse`. They run only inside a `RehearsalProcess`.
+struct Rehearsal {
+  let archive: BackupArchive
+  let directory: ClusterDirectory
+  let loop: EventLoop
+  let steps: Steps
+
+  func run() async throws -> RehearsalResult {
+    let manifest = archive.manifest
+    steps.done("backup", "verified; written on \(manifest.host) at \(manifest.created.rfc3339)")
+    if let shortage = try memoryShortage() { return RehearsalResult(.skipped, shortage) }
+    let source = try RestoreTarget.plan(in: archive)
+    let servers = RehearsalServers(self, source: source)
+    defer { servers.stop() }
+    try await servers.start()
+    guard !source.isStoreOnly else { return RehearsalResult(.passed, "the store started") }
+    var objects = try RehearsalObjects(plan: servers.plan, directory: directory, loop: loop)
+    try await objects.readAll()
+    steps.done("objects", "read \(objects.count) through the API server")
+    for resource in objects.skipped {
+      steps.done("not checked", "\(resource), which needs a conversion webhook")
+    }
+    let volumes = try RehearsalVolumes(archive: archive, steps: steps).check()
+    let claims = objects.claims.filter { !volumes.contains($0.key) }.values.sorted()
+    steps.heading("A restore on a new host would lack:")
+    for item in missing(from: source, claims: claims) { say("  - " + item) }
+    let lacking = OmittedVolumes(claims: claims).map { ", without \($0.text)" } ?? ""
+    return RehearsalResult(
+      .passed,
+      "\(objects.count) objects and \(volumes.count) \(volumes.count == 1 ? "volume" : "volumes")"
+        + lacking)
+  }
+
+  private func missing(from source: ClusterPlan, claims: [String]) -> [String] {
+    var items = claims.map { "the data of the PVC \($0)" }
+    items += archive.missingFlagFiles(of: source).map {
+      "\($0.path), which --\($0.flag) names; create it before the restore"
+    }
+    if source.members.isEmpty { items.append("the store encryption key, if there is one") }
+    let addOns = archive.clusterFiles.keys.compactMap {
+      $0.removingPrefix("addons/")?.split(atFirst: "/")?.before
+    }
+    items += Set(addOns).sorted().map { "any data of the add-on \($0)" }
+    return items + ["the cluster history, pod logs, and images that are in no registry"]
+  }
+
+  /// The data is in memory as the snapshot, as the member's files, and in both servers.
+  private func memoryShortage() throws -> String? {
+    let snapshot = archive.entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
+    let required = snapshot * 6 + (256 << 20)
+    let line = try Files.read("/proc/meminfo").text.split(byte: "\n").first {
+      $0.hasPrefix("MemAvailable:")
+    }
+    guard let kibibytes = line.flatMap({ UInt64($0.filter(\.isNumber)) }),
+      kibibytes << 10 < required
+    else { return nil }
+    return
+      "\(mebibytes(required)) of memory are required, but \(mebibytes(kibibytes << 10)) are available"
+  }
+}

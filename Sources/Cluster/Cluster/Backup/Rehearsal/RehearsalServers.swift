@@ -1,0 +1,109 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import Netlink
+import StoreClient
+
+/// One store member and one API server with the data, the keys and the flags of a backup.
+final class RehearsalServers {
+  let plan: ClusterPlan
+  private let rehearsal: Rehearsal
+  private var processes: [String: Process] = [:]
+
+  private var directory: ClusterDirectory { rehearsal.directory }
+
+  init(_ rehearsal: Rehearsal, source: ClusterPlan) {
+    var plan = source
+    if var membership = source.membership {
+      let old = membership.host
+      membership.host = Host(name: old.name, address: old.address, roles: [.store, .controlPlane])
+      (membership.host.uid, membership.servers) = (old.uid, HostList())
+      plan.place(membership)
+    }
+    (plan.members, plan.apiServers) = (
+      Array(plan.members.prefix(1)), Array(plan.apiServers.prefix(1))
+    )
+    (plan.network.isOn, plan.hasStaticPods) = (false, false)
+    // The last value of a flag counts. The paths of the backup may belong to a running cluster.
+    for file in FlagFile.all(of: plan)
+    where plan.apiServerFlags.contains("--\(file.flag)=\(file.path)") {
+      plan.apiServerFlags.append("--\(file.flag)=\(rehearsal.directory.path)/\(file.entry)")
+    }
+    plan.apiServerFlags = plan.apiServerFlags.map {
+      $0.hasPrefix(bytes: "--audit-log-path=") ? "--audit-log-path=/dev/null" : $0
+    }
+    // A restore asks for such a file, so only the rest of the backup is checked.
+    if !rehearsal.archive.missingFlagFiles(of: plan).isEmpty { plan.apiServerFlags = [] }
+    (self.plan, self.rehearsal) = (plan, rehearsal)
+  }
+
+  func start() async throws {
+    let (archive, loop, steps) = (rehearsal.archive, rehearsal.loop, rehearsal.steps)
+    try configureLoopback()
+    try directory.make()
+    for (name, contents) in archive.clusterFiles
+    where name.hasPrefix(bytes: "pki/") || name == "certificate-roles.json" {
+      try Files.update("\(directory.path)/\(name)", to: contents)
+    }
+    try Files.update(directory.clusterFile, to: plan.encoded)
+    let store = RestoredStore(archive: archive, plan: plan, directory: directory, steps: steps)
+    try store.prepare(currentRevision: nil)
+    try store.replace()
+    _ = try await HostUpkeep(plan: plan, folder: directory, loop: loop).run()
+    let table = try ClusterFiles(folder: directory).write(program: "/proc/self/exe")
+    for row in plan.members.compactMap({ table[$0.name] }) {
+      let member = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client())
+      try await member.closing { try await start(row) { (try? await member.records()) != nil } }
+    }
+    for server in plan.apiServers {
+      guard let row = table[server.name] else { continue }
+      let probe = try ReadinessProbe(plan: plan, folder: directory, loop: loop)
+      try await start(row) { await probe.state(of: server) == .ready }
+    }
+  }
+
+  func stop() {
+    // If this fails, the processes die with this one.
+    for process in processes.values where (try? process.signal(.kill)) != nil {
+      _ = try? process.wait()
+    }
+  }
+
+  private func configureLoopback() throws {
+    var kernel = try NetlinkSocket(.route)
+    guard try kernel.addresses(.v4).isEmpty, let index = try kernel.link(named: "lo")?.index else {
+      throw CommandError("the network is not isolated", advice: "use 'keelson restore --rehearse'")
+    }
+    try kernel.perform([NetworkLink.setUp(index: index)])
+    guard let address = plan.membership?.host.address, !address.isLoopback else { return }
+    try kernel.perform([
+      NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: index)
+    ])
+  }
+
+  private func start(_ row: ProcessTable.Row, until isReady: () async -> Bool) async throws {
+    let path = directory.log(of: row.name)
+    let log = try Files.open(path, [.write, .create])
+    var program = ProcessSpecification(row.arguments[0], Array(row.arguments.dropFirst()))
+    (program.descriptors, program.deathSignal) = ([nil, log.rawValue, log.rawValue], .kill)
+    let process = try Process.spawn(program)
+    processes[row.name] = process
+    try log.close()
+    func failure(_ state: String) -> CommandError {
+      let lastLine = (try? Files.read(path))?.text.split(byte: "\n").last ?? ""
+      return CommandError("\(row.name) \(state): \(lastLine)")
+    }
+    _ = try await rehearsal.loop.awaiting(within: .seconds(300), every: .milliseconds(100)) {
+      failure("did not become ready")
+    } _: { () -> Bool? in
+      if let exit = try process.poll() {
+        processes[row.name] = nil
+        throw failure("exited with code \(exit.shellCode)")
+      }
+      return await isReady() ? true : nil
+    }
+    rehearsal.steps.done(row.name, "ready in an isolated network")
+  }
+}
