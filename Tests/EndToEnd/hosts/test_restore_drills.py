@@ -1,5 +1,6 @@
 """Rehearsals, and restores beside a running cluster and at another site."""
 
+import json
 import subprocess
 
 import lab
@@ -127,6 +128,27 @@ class Rehearsal(Case):
             host.run("kill -9 $(cat /client) || true")
         lab.until(lambda: (host.traces(), self.namespaces(host)) == before, lambda: host.traces() ^ before[0])
         host.run("test ! -e /dev/shm/rehearsal; keelson status")
+
+    @lab.slow(25)
+    def test_without_root_and_without_the_services_that_the_api_server_calls(self):
+        host, = self.machines("m1")
+        host.run("keelson init --apiserver-flag oidc-issuer-url=https://127.0.0.1:1 --apiserver-flag oidc-client-id=x")
+        service = {"namespace": "default", "name": "absent"}
+        create(host, self.DEFINITION, {
+            "apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": "v1.other.example.com"},
+            "spec": {"group": "other.example.com", "version": "v1", "service": service, "insecureSkipTLSVerify": True,
+                     "groupPriorityMinimum": 100, "versionPriority": 100}})
+        create(host, {"apiVersion": "example.com/v1", "kind": "Item", "metadata": {"name": "old"}})
+        version, = self.DEFINITION["spec"]["versions"]
+        host.kubectl("patch", "crd", "items.example.com", "--type=merge", "-p", json.dumps({"spec": {
+            "versions": [version | {"storage": False}, version | {"name": "v2"}],
+            "conversion": {"strategy": "Webhook",
+                           "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"service": service}}}}}))
+        host.run("keelson backup /backup.tar; chown 1000 /backup.tar")
+        rehearse = "keelson restore --rehearse /backup.tar"
+        self.assertRegex(host.run(f"setpriv --reuid 1000 --regid 1000 --clear-groups {rehearse}"),
+                         "not checked +items.example.com")
+        self.assertIn("cannot run", host.fails(f"setpriv --bounding-set=-sys_admin {rehearse}"))
 
     def test_the_schedule_reports_a_backup_that_cannot_be_read(self):
         host, = self.machines("m1")
