@@ -5,12 +5,16 @@ import subprocess
 
 import lab
 from machines import API_ADDRESS, Writer
-from test_backups import DIRECTORY, Case, findings, read, tar, untar, with_checksums, write
+from test_backups import Case, findings, read, tar, untar, with_checksums, write
 from test_lifecycle import is_stopped
 from test_scheduled_backups import claim, create, stateful_set
 
 POLICY = b"{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}\n"
 AUDIT = "--apiserver-flag audit-policy-file=/etc/policy.yaml --apiserver-flag audit-log-path=/var/log/audit.log"
+DEFINITION = {
+    "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "items.example.com"},
+    "spec": {"group": "example.com", "scope": "Cluster", "names": {"plural": "items", "kind": "Item"}, "versions": [
+        {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}
 
 
 class Trial(Case):
@@ -46,7 +50,7 @@ class Trial(Case):
         lab.until(production.is_sound, production.logs)
         with spare.partitioned([production]):
             self.assertIn(f"uses the API virtual IP {API_ADDRESS}", spare.fails("keelson restore /backup.tar --force"))
-        spare.run(f"test ! -e {DIRECTORY}/cluster.json")
+        self.assertFalse((spare.disk / "cluster.json").exists())
 
 
 class OtherSite(Case):
@@ -88,11 +92,6 @@ class OtherSite(Case):
 
 
 class Rehearsal(Case):
-    DEFINITION = {
-        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "items.example.com"},
-        "spec": {"group": "example.com", "scope": "Cluster", "names": {"plural": "items", "kind": "Item"}, "versions": [
-            {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}
-
     def namespaces(self, host):
         return set(host.run("readlink /proc/[0-9]*/ns/net 2> /dev/null || true").split())
 
@@ -101,7 +100,7 @@ class Rehearsal(Case):
         host, = self.machines("c1")
         write(host, "/etc/policy.yaml", POLICY)
         host.run(f"keelson init --api-address {API_ADDRESS} {AUDIT}")
-        create(host, claim("files"), stateful_set("idle", "exec sleep 3600", ["files"]), self.DEFINITION)
+        create(host, claim("files"), stateful_set("idle", "exec sleep 3600", ["files"]), DEFINITION)
         host.kubectl("rollout", "status", "statefulset/idle")
         create(host, *({"apiVersion": "example.com/v1", "kind": "Item", "metadata": {"name": f"i{n}"}} for n in range(210)))
         stored = len(host.run("keelson store get /registry/ --prefix --keys-only").split())
@@ -134,12 +133,12 @@ class Rehearsal(Case):
         host, = self.machines("m1")
         host.run("keelson init --apiserver-flag oidc-issuer-url=https://127.0.0.1:1 --apiserver-flag oidc-client-id=x")
         service = {"namespace": "default", "name": "absent"}
-        create(host, self.DEFINITION, {
+        create(host, DEFINITION, {
             "apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": "v1.other.example.com"},
             "spec": {"group": "other.example.com", "version": "v1", "service": service, "insecureSkipTLSVerify": True,
                      "groupPriorityMinimum": 100, "versionPriority": 100}})
         create(host, {"apiVersion": "example.com/v1", "kind": "Item", "metadata": {"name": "old"}})
-        version, = self.DEFINITION["spec"]["versions"]
+        version, = DEFINITION["spec"]["versions"]
         host.kubectl("patch", "crd", "items.example.com", "--type=merge", "-p", json.dumps({"spec": {
             "versions": [version | {"storage": False}, version | {"name": "v2"}],
             "conversion": {"strategy": "Webhook",

@@ -17,8 +17,11 @@ extension ClusterHealth {
 
   var backupFindings: [Finding] {
     Array(
-      [duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups, failedRehearsals]
-        .joined())
+      [
+        duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups,
+        failedRehearsals,
+      ]
+      .joined())
   }
 
   private var unencryptedBackups: [Finding] {
