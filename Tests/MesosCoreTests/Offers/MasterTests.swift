@@ -42,6 +42,23 @@ import Testing
     #expect(rig.told("offers").count == offers)
   }
 
+  @Test mutating func `no reservation is created in the same second as a waiting pod`() {
+    let pod: JSONValue = [
+      "metadata": [
+        "name": "new", "namespace": "default", "creationTimestamp": "1970-01-01T00:00:00Z",
+      ],
+      "spec": ["containers": [["resources": ["requests": ["cpu": "4"]]]]],
+    ]
+    rig.cache.apply(.changed(pod), to: .pods)
+    let offers = rig.acceptance["offer_ids"] ?? .null
+    rig.call("DECLINE", ["offer_ids": offers, "filters": ["refuse_seconds": 0]])
+    rig.settle()
+    #expect(rig.pods(in: "keelson-offers").isEmpty)
+    #expect(rig.decide().wakeTime == WallTime(milliseconds: 1000))
+    rig.settle(after: 1)
+    #expect(rig.told("offers").count == 2)
+  }
+
   @Test mutating func `an update is repeated, and holds the next back, until acknowledged`() {
     rig.call("ACCEPT", rig.acceptance)
     rig.settle()

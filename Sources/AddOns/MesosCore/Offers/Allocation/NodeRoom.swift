@@ -11,11 +11,12 @@ struct NodeRoom {
   private var isSettling = false
 
   /// Returns the nodes whose free room may be offered now, by name.
-  static func offerable(in cluster: ClusterObjects, beside frameworks: [Framework]) -> [NodeRoom] {
+  static func offerable(
+    in cluster: ClusterObjects, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
+  ) -> [NodeRoom] {
     var rooms = cluster.openNodes.mapValues { meta, facts in
       NodeRoom(node: meta, free: Resources(facts.allocatable), podsLeft: facts.podsMax)
     }
-    let pods = cluster.pods().filter { !$0.facts.hasEnded }
     for pod in pods where pod.isBound { rooms[pod.facts.node]?.take(pod.requests) }
     for task in frameworks.flatMap(\.tasks.values) where !task.status.isTerminal {
       if cluster.taskPods[task.podName]?.isBound != true { rooms[task.node]?.take(task.resources) }
@@ -31,9 +32,10 @@ struct NodeRoom {
     for (name, pod) in cluster.reservations where !standing.contains(name) && !pod.facts.hasEnded {
       rooms[pod.facts.demands.pinnedNode ?? ""]?.isSettling = true
     }
-    let waiting = pods.filter { $0.framework == nil && !$0.isBound && !$0.facts.isGated }
+    let waiting = pods.filter(\.isWaiting)
     return rooms.values
-      .filter { $0.podsLeft > 0 && !$0.isSettling && !waiting.contains(where: $0.holdsUp) }
+      .filter { $0.podsLeft > 0 && !$0.isSettling }
+      .filter { room in !waiting.contains { room.wouldDelay($0, now: now) } }
       .sorted { $0.node.name < $1.node.name }
   }
 
@@ -42,9 +44,11 @@ struct NodeRoom {
     podsLeft -= 1
   }
 
-  /// Tells whether the pod would fit but for the node's offers. No new one is made then, so that
-  /// they all end, and the scheduler binds the pod before any younger reservation.
-  private func holdsUp(_ pod: ObservedPod) -> Bool {
-    offered != .zero && (free + offered).covers(pod.requests) && pod.facts.demands.selects(node)
+  /// Whether a new offer could delay a waiting pod that fits on the node without its offers.
+  /// Once they have all ended, the scheduler binds the pod before any newer reservation.
+  private func wouldDelay(_ pod: ObservedPod, now: WallTime) -> Bool {
+    let isOlder = pod.endOfCreationSecond.map { $0 <= now } ?? true
+    return (offered != .zero || !isOlder) && (free + offered).covers(pod.requests)
+      && pod.facts.demands.selects(node)
   }
 }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import KubeClientCore
 import Objects
@@ -28,6 +29,12 @@ struct ObservedPod {
   var address: ObjectAddress { FollowedCollection.pods.address(of: meta.name, in: meta.namespace) }
   var requests: Resources { Resources(facts.demands.requests) }
   var isBound: Bool { !facts.node.isEmpty }
+  /// Whether this is an ordinary pod that waits for the scheduler.
+  var isWaiting: Bool { framework == nil && !isBound && !facts.isGated }
+
+  /// The time from which a new pod is scheduled after this one. Creation times are whole seconds,
+  /// and the scheduler orders the pods of one second by name.
+  var endOfCreationSecond: WallTime? { meta.creationTime?.adding(seconds: 1) }
 
   /// The scheduler has found no room for the pod, and gives this reason.
   var refusal: String? {

@@ -48,12 +48,12 @@ public struct Master: Controller {
     let cluster = ClusterObjects(cache)
     if !hasRecovered { recover(from: cluster, now: now) }
     for id in frameworks.keys.sorted() { advance(id, in: cluster, now: now) }
-    makeOffers(in: cluster, now: now)
+    let retryTimes = makeOffers(in: cluster, now: now)
     answerCalls(in: cluster, now: now)
 
     var step = ControllerStep()
     step.plans = writes(in: cluster).mapValues { [$0] }
-    let times = frameworks.values.flatMap(\.dueTimes) + unanswered.map(\.deadline)
+    let times = frameworks.values.flatMap(\.dueTimes) + unanswered.map(\.deadline) + retryTimes
     for time in times where time > now { step.wake(at: time) }
     return step
   }
@@ -99,11 +99,13 @@ public struct Master: Controller {
     frameworks[id] = framework
   }
 
-  private mutating func makeOffers(in cluster: ClusterObjects, now: WallTime) {
+  /// Offers the free resources. Returns the times at which new pods stop blocking offers.
+  private mutating func makeOffers(in cluster: ClusterObjects, now: WallTime) -> [WallTime] {
     let all = Array(frameworks.values)
     var allocator = Allocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
-    guard !allocator.candidates.isEmpty else { return }
-    for room in NodeRoom.offerable(in: cluster, beside: all) {
+    guard !allocator.candidates.isEmpty else { return [] }
+    let pods = cluster.pods().filter { !$0.facts.hasEnded }
+    for room in NodeRoom.offerable(in: cluster, pods: pods, beside: all, now: now) {
       let (node, resources) = (room.node, room.free.offerable)
       guard let id = allocator.allocate(resources, on: node.name) else { continue }
       let offer = Offer(
@@ -111,6 +113,7 @@ public struct Master: Controller {
         resources: resources, expiry: now.adding(seconds: OfferLimits.offerSeconds))
       frameworks[id]?.offers.append(offer)
     }
+    return pods.filter(\.isWaiting).compactMap(\.endOfCreationSecond)
   }
 
   private mutating func answerCalls(in cluster: ClusterObjects, now: WallTime) {
