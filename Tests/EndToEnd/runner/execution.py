@@ -41,6 +41,7 @@ class Job:
         self.tests, self.suite, self.log = tests, tests[0].suite, log
         self.name, self.is_exclusive = tests[0].job_name, tests[0].is_exclusive
         self.is_background = tests[0].is_in(self.suite.background)
+        self.is_guest = self.suite.guest or any("second_kernel" in word for word in self.suite.under)
         self.timeout = timeout * (BACKGROUND_TIMEOUT_FACTOR if self.is_background else 1) + 2 * tests[0].slow_seconds
         self.progress = self.seconds = self.cpu_seconds = 0.0
         self.problem, self.has_passed = "", False

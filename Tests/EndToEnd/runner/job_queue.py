@@ -22,6 +22,9 @@ def next_job(pending: list[Job], running: list[Job], limit: int, has_spare_time:
         peers = [other for other in running if other.is_background == job.is_background]
         if peers and any(each.is_exclusive for each in [job, *peers]):
             continue
+        # An emulated guest is often idle at first and needs a whole core later.
+        if job.is_guest and sum(other.is_guest for other in running) >= CORES:
+            continue
         if len(peers) < CORES or has_spare_time and not job.is_background:
             return job
     return None

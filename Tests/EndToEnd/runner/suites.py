@@ -37,6 +37,7 @@ class Suite:
     exclusive: dict[str, str] = field(default_factory=dict)
     background: Sequence[str] = ()
     needs: str = ""
+    guest: bool = False
 
     @property
     def is_script(self) -> bool:

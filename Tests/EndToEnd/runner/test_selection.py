@@ -17,8 +17,8 @@ class Queue(unittest.TestCase):
     def test_every_job_runs_within_the_limits_and_an_exclusive_one_runs_alone(self):
         for seed in range(200):
             rng = random.Random(seed)
-            pending = [SimpleNamespace(number=number, is_exclusive=rng.random() < 0.2, is_background=rng.random() < 0.3)
-                       for number in range(30)]
+            pending = [SimpleNamespace(number=number, is_exclusive=rng.random() < 0.2, is_background=rng.random() < 0.3,
+                                       is_guest=rng.random() < 0.5) for number in range(30)]
             running, limit = [], rng.randint(1, 8)
             while pending:
                 has_spare_time = rng.random() < 0.7
@@ -31,6 +31,7 @@ class Queue(unittest.TestCase):
                     self.assertTrue(running, f"seed {seed}: the queue stalls")
                     running.remove(rng.choice(running))
                 self.assertLessEqual(len(running), limit)
+                self.assertLessEqual(sum(each.is_guest for each in running), job_queue.CORES)
                 foreground = [each.is_exclusive for each in running if not each.is_background]
                 self.assertTrue(foreground == [True] or not any(foreground), f"seed {seed}")
 
