@@ -40,6 +40,42 @@ class Findings(PlanCase):
         self.assertEqual(self.json("history", "--since", start)["items"], [])
 
 
+class Removals(PlanCase):
+    def test_deletions_and_pruning(self):
+        objects = [workload("web"), workload("old"), service("old")]
+        for each in objects:
+            each["metadata"]["labels"] = {"release": "shop"}
+        self.apply(*objects, claim("data"))
+        self.create(manifest("ConfigMap", "manual", metadata={"labels": {"release": "shop"}}))
+        self.kubectl("rollout", "status", "deployment/old")
+        self.kubectl("wait", "endpoints/old", "--for=jsonpath={.subsets[0].addresses[0].ip}")
+        self.assertRegex(self.fails("plan", "--delete", "deploy/old"), "(?s)1 stopped.*service/old .*loses all")
+        self.assertRegex(self.keelson("plan", "--delete", f"ns/{self.namespace}"), "claim/data .*is deleted")
+        self.assertIn("not found", self.fails("plan", "--delete", "cm/absent"))
+        flags = ("-f", "-", "--prune", "-l", "release=shop")
+        predicted = self.json("plan", *flags, input=listed(objects[0]))["changes"]
+        actual = self.kubectl("apply", *flags, input=listed(objects[0])).stdout.splitlines()
+        self.assertEqual(len(predicted), 2)
+        self.assertCountEqual([f"{each['object']} pruned" for each in predicted], actual[1:])
+
+    def test_a_key_that_an_existing_template_needs(self):
+        variable = {"name": "A", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "a"}}}
+        self.apply(manifest("ConfigMap", "settings", data={"a": "1"}), workload("reader", 0, env=[variable]))
+        self.assertIn("has no key a", str(self.plan(manifest("ConfigMap", "settings", data={"b": "1"}))["problems"]))
+        self.assertIn("image name", str(self.plan(workload("new", image="Not:An:Image"))["problems"]))
+        root = {"runAsNonRoot": True, "runAsUser": 0}
+        self.assertIn("runAsNonRoot", str(self.plan(workload("new", securityContext=root))["problems"]))
+
+    def test_the_namespace_of_the_kubeconfig_context(self):
+        self.create(manifest("ConfigMap", "current"))
+        path = self.user("context")[1].removeprefix("--kubeconfig=")
+        self.kubectl("config", "set-context", "--current", f"--namespace={self.namespace}", f"--kubeconfig={path}")
+        command = ("env", f"KUBECONFIG={path}", f"KEELSON_DIR={self.cluster.folder}", lab.KEELSON)
+        planned = lab.run(*command, "plan", "-f", "-", input=listed(manifest("ConfigMap", "current", data={"a": "1"})))
+        self.assertIn(f"update configmap/current -n {self.namespace}", planned.stdout)
+        self.assertIn("current", lab.run(*command, "get", "cm").stdout)
+
+
 class Seeded(PlanCase):
     flags = ("--runtime=process", "--nodes=0")
     NODES = 3

@@ -8,10 +8,13 @@ import Schemas
 public struct ManifestFiles {
   let values: FlagValues
   let loop: EventLoop
+  /// The namespace of the manifests that have none.
+  public var namespace: String
 
   public init(values: FlagValues, loop: EventLoop) {
     self.values = values
     self.loop = loop
+    namespace = values.text("namespace")
   }
 
   private static let endings = [".json", ".yaml", ".yml"]
@@ -48,7 +51,7 @@ public struct ManifestFiles {
 
   private func reader(of texts: [Text], _ types: APITypes) -> ManifestReader {
     var reader = ManifestReader(
-      namespace: values.text("namespace"), isNamespaceGiven: values.isGiven("namespace"),
+      namespace: namespace, isNamespaceGiven: values.isGiven("namespace"),
       types: types)
     for text in texts { reader.read(text.bytes, file: text.file) }
     return reader

@@ -5,13 +5,14 @@ import ReconcilerKit
 import Registry
 
 /// Stands in for the node agents in a forecast: they stop pods, create volumes, and start every new
-/// pod that has its configuration.
+/// pod that passes the `StartCheck`.
 struct AssumedNodes {
   /// The state before the forecast. Its pods stay as ready or unready as they are.
   let initial: ClusterView
+  private let check: StartCheck
   private var addressCount: UInt32 = 0
 
-  init(initial: ClusterView) { self.initial = initial }
+  init(initial: ClusterView, check: StartCheck) { (self.initial, self.check) = (initial, check) }
 
   /// Responds to these writes.
   mutating func act(on keys: Set<StoreKey>, in copy: inout ClusterCopy) {
@@ -29,36 +30,6 @@ struct AssumedNodes {
     }
   }
 
-  /// Returns the first ConfigMap, Secret or key without which a pod cannot start.
-  static func missingConfiguration(of pod: StoredObject, in view: ClusterView) -> String? {
-    func missing(_ kind: Kind, _ reference: JSONValue?) -> String? {
-      guard let name = (reference?["name"] ?? reference?["secretName"])?.string,
-        reference?["optional"] != true, name != PodSources.rootCertificates
-      else { return nil }
-      guard let source = view[ObjectKey(kind, namespace: pod.meta.namespace, name: name)]?.json
-      else {
-        return "\(kind.name) \(name) does not exist"
-      }
-      return ([reference ?? .null] + (reference?["items"]?.array ?? [])).compactMap {
-        $0["key"]?.string
-      }
-      .first { source["data"]?[$0] == nil && source["binaryData"]?[$0] == nil }
-      .map { "\(kind.name) \(name) has no key \($0)" }
-    }
-    let spec = CoreV1.Pod(pod).spec
-    var sources = spec.volumes.flatMap { [$0.json] + ($0.projected?.sources.map(\.json) ?? []) }
-    for container in spec.allContainers {
-      sources += container.envFrom.map(\.json) + container.env.compactMap(\.valueFrom?.json)
-    }
-    for source in sources {
-      for suffix in ["", "Ref", "KeyRef"] {
-        if let reason = missing(.configMap, source["configMap" + suffix]) { return reason }
-        if let reason = missing(.secret, source["secret" + suffix]) { return reason }
-      }
-    }
-    return nil
-  }
-
   private mutating func intent(for object: StoredObject, in view: ClusterView, now: WallTime)
     -> Intent?
   {
@@ -72,7 +43,7 @@ struct AssumedNodes {
     else { return nil }
     if object.meta.isBeingDeleted { return .delete(object, DeleteOptions(graceSeconds: 0)) }
     guard facts.phase == .pending, initial.object(uid: object.meta.uid)?.pod?.node.isEmpty != false,
-      Self.missingConfiguration(of: object, in: view) == nil
+      check.obstacle(for: object, in: view) == nil
     else { return nil }
     addressCount += 1
     let address = "\(IPv4Address(bits: 0x0A00_0000 + addressCount))"

@@ -1,4 +1,5 @@
 import Base
+import JSON
 import Objects
 import ReconcilerKit
 import Registry
@@ -22,6 +23,8 @@ struct ClusterCopy {
   private(set) var rejections: [Work: Rejection] = [:]
   /// The webhooks and policies that only an API server can evaluate.
   var skippedAdmission: Set<String> = []
+  /// Called after each transaction, with its revision and the reconciler that made it, if any.
+  var onCommit: ((ObjectTransaction, Int64, String?) -> Void)?
   let registry: ObjectRegistry
   private let reconcilers: [(reconciler: any Reconciler, collections: Set<Collection>)]
   private var indexes: [(any ViewIndex)?]
@@ -36,18 +39,18 @@ struct ClusterCopy {
   /// The others depend on nodes, metrics or the time of day, or do not affect pods and Services.
   private static let reconcilerNames: Set = [
     "customresourcedefinition", "daemonset", "deployment", "disruption", "endpointslice",
-    "ephemeral-volume", "garbage-collector", "job", "local-provisioner", "persistentvolume-binder",
+    "ephemeral-volume", "garbage-collector", "job", "local-provisioner", "namespace",
+    "persistentvolume-binder",
     "replicaset", "replicationcontroller", "resource-claim", "resourcequota", "restart-on-change",
     "serviceaccount", "statefulset", "storage-protection",
   ]
-  static let writesMax: Int64 = 100_000
 
   init(
     of view: ClusterView, at revision: Int64, registry: ObjectRegistry,
-    scheduling: SchedulerConfiguration, context: PlanContext
+    scheduling: SchedulerConfiguration, context: PlanContext, writesMax: Int64
   ) {
     (self.view, self.revision, self.registry) = (view, revision, registry)
-    (now, random, lastRevision) = (context.now, context.random, revision + Self.writesMax)
+    (now, random, lastRevision) = (context.now, context.random, revision + writesMax)
     let controllers = ReconcilerTable.controllerManager().filter {
       Self.reconcilerNames.contains($0.name)
     }
@@ -75,11 +78,12 @@ struct ClusterCopy {
 
   /// Returns false if a compare fails.
   @discardableResult
-  mutating func commit(_ transaction: ObjectTransaction) -> Bool {
+  mutating func commit(_ transaction: ObjectTransaction, by reconciler: String? = nil) -> Bool {
     guard !transaction.writes.isEmpty else { return true }
     let before = transaction.writes.map { ($0.key, view[$0.key]) }
     guard (try? view.apply(transaction, at: revision + 1)) != nil else { return false }
     revision += 1
+    onCommit?(transaction, revision, reconciler)
     for (key, old) in before {
       written.insert(key)
       let new = view[key]
@@ -94,6 +98,19 @@ struct ClusterCopy {
       }
     }
     return true
+  }
+
+  /// Creates or replaces an object as an API client does. Nil deletes it.
+  mutating func write(_ object: JSONObject?, at key: ObjectKey) throws(Rejection) {
+    let intent: Intent
+    switch (view[key], object) {
+    case (nil, nil): return
+    case (nil, let new?): intent = .create(view.types[key.kind]?.kept ?? key.kind, new)
+    case (let old?, let new?): intent = .update(from: old, to: new)
+    case (let old?, nil): intent = .delete(old, DeleteOptions(propagation: .background))
+    }
+    var context = context()
+    commit(try transaction(for: Step([intent]), by: registry, &context))
   }
 
   /// Plans keys until none is left. Rejected ones are tried again first.
@@ -131,7 +148,7 @@ struct ClusterCopy {
     for var step in plan.steps {
       step.event = nil
       do {
-        guard commit(try transaction(for: step, by: registry, &context)) else {
+        guard commit(try transaction(for: step, by: registry, &context), by: reconciler.name) else {
           return addTimer(work, after: .seconds(1))
         }
       } catch {

@@ -5,78 +5,162 @@ public import ReconcilerKit
 public import Registry
 import Schemas
 
-/// The predicted effects of applying manifests, for `keelson plan`.
+/// The predicted effects of writes, for `keelson plan` and the preview of `keelson undo`.
 public struct Forecast: Sendable {
+  public enum Write {
+    case apply(Manifest, by: ManifestApply)
+    /// Creates or replaces an object. Nil deletes it.
+    case set(ObjectKey, JSONObject?)
+  }
+
+  public struct Settings {
+    let registry: ObjectRegistry
+    public var scheduling = SchedulerConfiguration()
+    /// The number of simulated writes after which the forecast stops.
+    public var writesMax: Int64 = 100_000
+    public var isValidImage: (String) -> Bool = { _ in true }
+
+    public init(registry: ObjectRegistry) { self.registry = registry }
+  }
+
   public struct Change: Sendable {
     public let key: ObjectKey
     /// Nil for an object that is created.
     public let old: JSONObject?
-    public let new: JSONObject
+    /// Nil for an object that is deleted.
+    public let new: JSONObject?
   }
 
   public struct Finding: Sendable {
-    public let key: ObjectKey
-    public let message: String
+    /// The object that the finding is about, if there is one.
+    public let key: ObjectKey?
+    public let text: String
+
+    init(_ key: ObjectKey?, _ message: String) {
+      (self.key, text) = (key, key.map { "\($0.arguments): \(message)" } ?? message)
+    }
   }
 
   public private(set) var changes: [Change] = []
   public private(set) var unchangedCount = 0
-  /// The manifests that admission refuses.
-  public private(set) var refusals: [ManifestProblem] = []
-  public private(set) var warnings: [String] = []
   public private(set) var workloads: [WorkloadForecast] = []
-  /// The objects for which a reconciler's write is refused, for example by a quota.
-  public private(set) var rejections: [Finding] = []
-  /// The Services that have no ready endpoint at the end, and those that have none for a while.
-  public private(set) var unservedServices: [ObjectKey] = []
-  public private(set) var interruptedServices: [ObjectKey] = []
+  public private(set) var warnings: [Finding] = []
+  /// Refused writes, pods that cannot start, and Services that lose all endpoints.
+  public private(set) var problems: [Finding] = []
   /// Descriptions of the factors that are not predicted.
   public private(set) var unknowns: [String] = []
 
-  /// Whether the forecast was stopped, because it needed too many writes.
-  public private(set) var isIncomplete = false
-
   /// A rollout that makes no progress for this long, after `minReadySeconds`, is stuck.
   private static let idleSeconds: Int64 = 60
+  private static let webhookKinds: [Kind] = [
+    .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
+  ]
 
   /// `view` has every API object except events, the allocations and the volume orders.
   public init(
-    of manifests: [Manifest], by apply: ManifestApply, in view: ClusterView, at revision: Int64,
-    scheduling: SchedulerConfiguration, context: PlanContext
+    of writes: [Write], in view: ClusterView, at revision: Int64, settings: Settings,
+    context: PlanContext
   ) {
     var copy = ClusterCopy(
-      of: view, at: revision, registry: apply.registry, scheduling: scheduling, context: context)
+      of: view, at: revision, registry: settings.registry, scheduling: settings.scheduling,
+      context: context, writesMax: settings.writesMax)
     copy.removeWebhooks()
-    for manifest in ManifestApply.ordered(manifests) {
-      write(manifest, by: apply, to: &copy, initial: view)
+    for next in writes {
+      switch next {
+      case .apply(let manifest, let apply): write(manifest, by: apply, to: &copy, initial: view)
+      case .set(let key, let object): write(object, at: key, to: &copy, initial: view)
+      }
       // Clients wait for a namespace's service account, and for a definition to be established.
-      if [.namespace, .customResourceDefinition, .resourceQuota].contains(manifest.kind) {
+      if [.namespace, .customResourceDefinition, .resourceQuota].contains(changes.last?.key.kind) {
         copy.settle()
       }
     }
-    run(&copy, from: view)
-    workloads = WorkloadForecast.all(from: view, to: copy.view)
-    for case (.key(let key), let rejection) in copy.rejections.map({ ($0.key.key, $0.value) }) {
-      guard let owner = copy.view[key].flatMap(copy.view.workload) else { continue }
-      rejections.append(Finding(key: owner, message: rejection.message))
-    }
+    let check = StartCheck(isValidImage: settings.isValidImage)
+    run(&copy, from: view, check)
+    workloads = WorkloadForecast.all(from: view, to: copy.view, check: check)
+    findPodProblems(in: copy, from: view, check)
     for claim in view.objects(.persistentVolumeClaim)
     where !claim.meta.isBeingDeleted
       && copy.view.object(uid: claim.meta.uid)?.meta.isBeingDeleted != false
     {
-      warnings.append(
-        "persistentvolumeclaim/\(claim.meta.name) -n \(claim.meta.namespace): is deleted")
+      warnings.append(Finding(claim.objectKey, "is deleted"))
     }
-    rejections.sort { $0.message < $1.message }
-    (unknowns, isIncomplete) = (unknowns(in: copy), copy.isOverLimit)
+    if copy.isOverLimit {
+      problems.append(Finding(nil, "the plan is incomplete, because too many pods change"))
+    }
+    unknowns = unknowns(in: copy)
+  }
+
+  /// Removes what is about other objects than these.
+  public mutating func restrict(to isVisible: (ObjectKey) -> Bool) {
+    workloads.removeAll { !isVisible($0.key) }
+    warnings.removeAll { $0.key.map(isVisible) == false }
+    problems.removeAll { $0.key.map(isVisible) == false }
+    unknowns = []
+  }
+
+  /// The effects of the changes, as `-o json` prints them.
+  public var effects: JSONValue {
+    let workloads = workloads.map { workload -> JSONValue in
+      [
+        "object": .string(workload.key.reference), "namespace": .string(workload.key.namespace),
+        "stopped": .strings(workload.stopped), "started": .number(Int64(workload.startedCount)),
+        "pending": .number(Int64(workload.pending.values.reduce(0, +))),
+      ]
+    }
+    return [
+      "workloads": .array(workloads), "problems": .strings(problems.map(\.text)),
+      "warnings": .strings(warnings.map(\.text)), "unknowns": .strings(unknowns),
+    ]
+  }
+
+  private mutating func findPodProblems(
+    in copy: ClusterCopy, from initial: ClusterView, _ check: StartCheck
+  ) {
+    var found: [Finding] = []
+    for case (.key(let key), let rejection) in copy.rejections.map({ ($0.key.key, $0.value) }) {
+      guard let owner = copy.view[key].flatMap(copy.view.workload) else { continue }
+      found.append(Finding(owner, rejection.message))
+    }
+    for workload in workloads {
+      found += workload.pending.map { reason, count in
+        Finding(
+          workload.key, "\(count == 1 ? "1 pod stays" : "\(count) pods stay") Pending: \(reason)")
+      }
+    }
+    // Running pods keep their configuration, so the loss would show only at their next start.
+    let reported = Set(found.map(\.key))
+    for namespace in Set(changes.map(\.key.namespace)) where !namespace.isEmpty {
+      for kind in [Kind.deployment, .statefulSet, .daemonSet, .cronJob] {
+        for new in copy.view.objects(kind, in: namespace)
+        where !new.meta.isBeingDeleted && !reported.contains(new.objectKey) {
+          guard let old = initial[new.key], let reason = check.obstacle(for: new, in: copy.view),
+            reason != check.obstacle(for: old, in: initial)
+          else { continue }
+          found.append(Finding(new.objectKey, "its next pod cannot start: \(reason)"))
+        }
+      }
+    }
+    problems += found.sorted { $0.text < $1.text }
+  }
+
+  private mutating func write(
+    _ object: JSONObject?, at key: ObjectKey, to copy: inout ClusterCopy, initial: ClusterView
+  ) {
+    do throws(Rejection) {
+      guard object != nil || initial[key] != nil else { throw .notFound(key.kind, name: key.name) }
+      if !Self.webhookKinds.contains(key.kind) { try copy.write(object, at: key) }
+      changes.append(Change(key: key, old: initial[key]?.json, new: object))
+    } catch {
+      problems.append(Finding(key, error.message))
+    }
   }
 
   private mutating func write(
     _ manifest: Manifest, by apply: ManifestApply, to copy: inout ClusterCopy, initial: ClusterView
   ) {
     var context = copy.context()
-    let isWebhook = [.mutatingWebhookConfiguration, .validatingWebhookConfiguration].contains(
-      manifest.kind)
+    let isWebhook = Self.webhookKinds.contains(manifest.kind)
     do {
       let old = (isWebhook ? initial : copy.view)[manifest.key]?.json
       let change = try apply.change(
@@ -84,20 +168,22 @@ public struct Forecast: Sendable {
       if change.delegated != nil {
         copy.skippedAdmission.insert("the admission policies for \(manifest.key.reference)")
       }
-      warnings += change.transaction.warnings
+      warnings += change.transaction.warnings.map { Finding(nil, $0) }
       guard let new = change.transaction.written.first(where: { $0.key == manifest.key }) else {
         return unchangedCount += 1
       }
       changes.append(Change(key: manifest.key, old: old, new: new.json))
       if !isWebhook { copy.commit(change.transaction) }
     } catch {
-      refusals += error.problems(of: manifest)
+      problems += error.problems(of: manifest).map { Finding(nil, $0.description) }
     }
   }
 
   /// Alternates between the control plane and the nodes, until no pod changes any more.
-  private mutating func run(_ copy: inout ClusterCopy, from initial: ClusterView) {
-    var nodes = AssumedNodes(initial: initial)
+  private mutating func run(
+    _ copy: inout ClusterCopy, from initial: ClusterView, _ check: StartCheck
+  ) {
+    var nodes = AssumedNodes(initial: initial, check: check)
     var interrupted: Set<ObjectKey> = []
     let waits = [Kind.deployment, .statefulSet, .daemonSet].flatMap { copy.view.objects($0) }.map {
       max(
@@ -123,9 +209,9 @@ public struct Forecast: Sendable {
     for service in interrupted.sorted(by: { ($0.namespace, $0.name) < ($1.namespace, $1.name) })
     where copy.view[service].flatMap(ServicePods.init) != nil {
       if copy.view.isServed(service) {
-        interruptedServices.append(service)
+        warnings.append(Finding(service, "has no endpoints until new pods are ready"))
       } else {
-        unservedServices.append(service)
+        problems.append(Finding(service, "loses all of its endpoints"))
       }
     }
   }
@@ -152,8 +238,9 @@ public struct Forecast: Sendable {
   }
 
   private static func unknown(about change: Change) -> String? {
-    let (name, meta) = (change.key.reference, ObjectMeta(of: change.new))
+    let (name, meta) = (change.key.reference, ObjectMeta(of: change.new ?? JSONObject()))
     if change.key.kind.isCustom { return "what an operator does with \(name)" }
+    if change.new == nil, ![.networkPolicy, .ingress].contains(change.key.kind) { return nil }
     if let owner = meta.controller { return "whether \(owner.kind) \(owner.name) reverts \(name)" }
     if meta.annotations[SteeringOrder.annotation] != nil {
       return "how the rollouts add-on proceeds with \(name)"
@@ -175,6 +262,9 @@ extension ObjectKey {
   public var reference: String {
     "\(kind.name.isEmpty ? kind.qualifiedPlural : kind.printedName)/\(name)"
   }
+
+  /// The object as the arguments of a command, such as `deployment.apps/web -n shop`.
+  fileprivate var arguments: String { reference + (namespace.isEmpty ? "" : " -n \(namespace)") }
 }
 
 extension ClusterView {

@@ -15,7 +15,9 @@ public struct WorkloadForecast: Sendable {
   /// Whether a Pending pod waits for a program that the forecast does not run.
   private(set) var dependsOnOthers = false
 
-  static func all(from initial: ClusterView, to final: ClusterView) -> [WorkloadForecast] {
+  static func all(from initial: ClusterView, to final: ClusterView, check: StartCheck)
+    -> [WorkloadForecast]
+  {
     var workloads: [ObjectKey: WorkloadForecast] = [:]
     func update(_ pod: StoredObject, in view: ClusterView, _ body: (inout Self) -> Void) {
       if let key = view.workload(of: pod) { body(&workloads[key, default: Self(key: key)]) }
@@ -33,7 +35,7 @@ public struct WorkloadForecast: Sendable {
       if pod.pod?.phase == .running, before ?? .pending == .pending {
         update(pod, in: final) { $0.startedCount += 1 }
       } else if before == nil {
-        update(pod, in: final) { $0.addPending(pod, in: final) }
+        update(pod, in: final) { $0.addPending(pod, in: final, check) }
       }
     }
     return workloads.values.sorted { StoreKey.object($0.key).bytes < StoreKey.object($1.key).bytes }
@@ -43,11 +45,10 @@ public struct WorkloadForecast: Sendable {
     CoreV1.Pod(pod).spec.containers.map(\.image)
   }
 
-  private mutating func addPending(_ pod: StoredObject, in view: ClusterView) {
+  private mutating func addPending(_ pod: StoredObject, in view: ClusterView, _ check: StartCheck) {
     let node = pod.pod?.node ?? ""
     guard node.isEmpty else {
-      let reason =
-        AssumedNodes.missingConfiguration(of: pod, in: view) ?? "node \(node) is not ready"
+      let reason = check.obstacle(for: pod, in: view) ?? "node \(node) is not ready"
       return pending[reason, default: 0] += 1
     }
     let claims = pod.claimKeys.compactMap { VolumeClaim(view[$0]) }.filter { !$0.wasBound }

@@ -103,7 +103,7 @@ struct ObjectListing {
   }
 
   private func namespace(_ kind: Kind) -> String? {
-    kind.isNamespaced && !values.boolean("all-namespaces") ? values.text("namespace") : nil
+    kind.isNamespaced && !values.boolean("all-namespaces") ? values.contextNamespace : nil
   }
 
   private func readNamed() async throws -> ([(kind: Kind, objects: [StoredObject])], Int64, Int32) {

@@ -3,6 +3,7 @@ import Cluster
 import CommandKit
 import EtcdAPI
 import EventLoop
+import KubeClientCore
 import Linux
 import Objects
 import ReconcilerKit
@@ -144,6 +145,19 @@ enum ObjectCommand {
       for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
     }
     return settings
+  }
+}
+
+extension FlagValues {
+  /// The namespace that kubectl would use: that of `-n`, or else of the kubeconfig's context.
+  var contextNamespace: String {
+    let own = Files.folder(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
+    let chosen = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
+    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = chosen ?? own,
+      let context = try? KubeconfigContext(
+        nil, in: Files.read(path), folder: Files.folder(of: path))
+    else { return text("namespace") }
+    return context.namespace
   }
 }
 

@@ -3,7 +3,9 @@ import CLICore
 import ClusterHistory
 import CommandKit
 import EtcdAPI
+import ImageStoreCore
 import JSON
+import KubeClientCore
 import Objects
 import ReconcilerKit
 import Reconcilers
@@ -12,27 +14,64 @@ import StoreClient
 
 extension Command {
   static let plan = Command(
-    "plan", summary: "Predict what applying manifests would do, without writing."
+    "plan", summary: "Predict what applying or deleting objects would do, without writing."
   ) {
-    var flags = ObjectCommand.flags("plan", operands: "(-f FILE | -k DIR)")
+    var flags = ObjectCommand.flags("plan", operands: "(-f FILE | -k DIR | --delete KIND/NAME...)")
     ObjectCommand.declareFiles(&flags)
     flags.declareApplyMode()
+    flags.declare("delete", .boolean, help: "predict the deletion of the objects")
+    flags.declare(
+      "prune", .boolean, help: "also delete applied objects that match -l and are not in the files")
+    flags.declare(
+      "selector", letter: "l", .text, help: "with --prune: label selector, such as app=web")
     flags.declareSchedulerFile()
     flags.declareReportOutput()
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, access, loop in
-      let mode = try values.applyMode(of: "plan")
-      let manifests = try await ManifestFiles(values: values, loop: loop).read(access)
-      let apply = ManifestApply(
-        registry: try await access.clusterRegistry(), mode: mode,
-        fieldManager: values.givenText("field-manager"))
+      let selector = try CommandKit.selector(values.text("selector"))
+      guard values.boolean("prune") == (selector != nil),
+        selector == nil || !values.boolean("delete")
+      else { throw BadFlag("--prune and -l must be used together, and without --delete") }
+      var files = ManifestFiles(values: values, loop: loop)
+      files.namespace = values.contextNamespace
+      let registry = try await access.clusterRegistry()
+      var (writes, kept): ([Forecast.Write], Set<ObjectKey>) = ([], [])
+      if values.boolean("delete") {
+        writes = try await deletedKeys(values, files, access).map { .set($0, nil) }
+      } else {
+        let apply = ManifestApply(
+          registry: registry, mode: try values.applyMode(of: "plan"),
+          fieldManager: values.givenText("field-manager"))
+        let manifests = ManifestApply.ordered(try await files.read(access))
+        (writes, kept) = (manifests.map { .apply($0, by: apply) }, Set(manifests.map(\.key)))
+      }
       let (view, revision) = try await access.snapshot()
+      if let selector {
+        writes += view.prunedObjects(matching: selector, keeping: kept).map { .set($0, nil) }
+      }
+      var settings = Forecast.Settings(registry: registry)
+      settings.scheduling = try values.scheduling()
+      settings.isValidImage = { (try? ImageReference($0)) != nil }
       let forecast = Forecast(
-        of: manifests, by: apply, in: view, at: revision, scheduling: try values.scheduling(),
-        context: ObjectAccess.context())
+        of: writes, in: view, at: revision, settings: settings, context: ObjectAccess.context())
       try values.show(.plan(forecast.json), ifEmpty: "No changes.")
       return forecast.problems.isEmpty ? 0 : 1
+    }
+  }
+
+  private static func deletedKeys(
+    _ values: FlagValues, _ files: ManifestFiles, _ access: ObjectAccess
+  )
+    async throws -> [ObjectKey]
+  {
+    let usage = BadFlag("with --delete, specify either files or objects, such as deployment/web")
+    guard ManifestFiles.isGiven(values) == values.operands.isEmpty else { throw usage }
+    if values.operands.isEmpty { return try await files.read(access).map(\.key) }
+    let named = try await access.argument(values.operands).objects
+    guard !named.isEmpty else { throw usage }
+    return named.map {
+      ObjectKey($0.kind, namespace: $0.kind.isNamespaced ? files.namespace : "", name: $0.name)
     }
   }
 }
@@ -56,44 +95,19 @@ extension ObjectAccess {
 }
 
 extension Forecast {
-  fileprivate var problems: [String] {
-    var problems = refusals.map(\.description) + rejections.map { "\($0.key.title): \($0.message)" }
-    if isIncomplete { problems.append("the plan is incomplete, because too many pods change") }
-    for workload in workloads {
-      problems += workload.pending.sorted(by: <).map { reason, count in
-        "\(workload.key.title): \(count == 1 ? "1 pod stays" : "\(count) pods stay") Pending: \(reason)"
-      }
-    }
-    return problems + unservedServices.map { "\($0.title): loses all of its endpoints" }
-  }
-
   fileprivate var json: JSONValue {
     let changes = changes.map { change -> JSONValue in
-      let fields = change.old.map { FieldChange.declared(from: $0, to: change.new) } ?? []
+      var fields: [FieldChange] = []
+      if let old = change.old, let new = change.new {
+        fields = FieldChange.declared(from: old, to: new)
+      }
       return [
         "object": .string(change.key.reference), "namespace": .string(change.key.namespace),
-        "action": change.old == nil ? "create" : "update",
+        "action": change.old == nil ? "create" : change.new == nil ? "delete" : "update",
         "fields": .array(fields.map { $0.json(of: change.key.kind) }),
       ]
     }
-    let workloads = workloads.map { workload -> JSONValue in
-      [
-        "object": .string(workload.key.reference), "namespace": .string(workload.key.namespace),
-        "stopped": .strings(workload.stopped), "started": .number(Int64(workload.startedCount)),
-        "pending": .number(Int64(workload.pending.values.reduce(0, +))),
-      ]
-    }
-    let interruptions = interruptedServices.map {
-      "\($0.title): has no endpoints until new pods are ready"
-    }
-    return [
-      "changes": .array(changes), "unchanged": .number(Int64(unchangedCount)),
-      "workloads": .array(workloads), "problems": .strings(problems),
-      "warnings": .strings(warnings + interruptions), "unknowns": .strings(unknowns),
-    ]
+    let json: JSONValue = ["changes": .array(changes), "unchanged": .number(Int64(unchangedCount))]
+    return json.merging(effects)
   }
-}
-
-extension ObjectKey {
-  fileprivate var title: String { reference + (namespace.isEmpty ? "" : " -n \(namespace)") }
 }
