@@ -46,15 +46,19 @@ struct ControllerRevision {
       $0.annotations[DeletionProtection.annotation] = nil
       $0.ownerReferences = set.asController
     }
+    (revision.data, revision.revision) = (patch(to: template), number)
+    return revision.json
+  }
+
+  /// Returns the `data` of a revision.
+  static func patch(to template: CoreV1.PodTemplateSpec) -> JSONObject? {
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
     // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
     // and which lacks the empty `creationTimestamp` that earlier releases stored.
     var patch = template
     patch.json["$patch"] = "replace"
     if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }
-    revision.data = AnyKind.Workload { $0.spec.template = patch }.value.sorted.object
-    revision.revision = number
-    return revision.json
+    return AnyKind.Workload { $0.spec.template = patch }.value.sorted.object
   }
 }
 

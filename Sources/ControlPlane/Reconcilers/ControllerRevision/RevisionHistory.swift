@@ -21,6 +21,11 @@ struct RevisionHistory {
 
   subscript(label: String) -> ControllerRevision? { revisions.last { $0.label == label } }
 
+  /// The revision that an undo has restored for the pods below a partition.
+  var restored: ControllerRevision? {
+    revisions.last { $0.object.meta.annotations[RestoredRevision.annotation] != nil }
+  }
+
   /// The newest revision, provided that it holds the set's present template.
   var head: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
 

@@ -23,7 +23,8 @@ struct StatefulMembers {
     let start = spec.ordinals?.start.asCount ?? 0
     wanted = start..<start + (spec.replicas?.asCount ?? 1)
     firstUpdated = start + (rollingUpdate?.partition?.asCount ?? 0)
-    current = set.history[AppsV1.StatefulSet(set.object).status.currentRevision] ?? set.head
+    let label = AppsV1.StatefulSet(set.object).status.currentRevision
+    current = (label.isEmpty ? set.history.restored : set.history[label]) ?? set.head
     pods = set.pods.reduce(into: [:]) { pods, pod in
       if let name = OrdinalName(pod.object.meta.name) { pods[name.ordinal] = pod }
     }

@@ -1,0 +1,24 @@
+import Base
+public import JSON
+import Objects
+
+/// The revision that the pods below a partition had when their StatefulSet was deleted.
+///
+/// A StatefulSet that is created again has no status, so it would start them with its newest template.
+public enum RestoredRevision {
+  /// The annotation of the revision that counts as current until the status names one.
+  static let annotation = "keelson.dev/initial-revision"
+
+  /// Returns a ControllerRevision without an owner for an earlier version of a StatefulSet.
+  public static func json(named name: String, of earlier: JSONObject) -> JSONObject {
+    let set = AppsV1.StatefulSet(earlier)
+    var revision = AppsV1.ControllerRevision.empty
+    revision.metadata = MetaV1.ObjectMeta {
+      ($0.name, $0.namespace) = (name, set.metadata.namespace)
+      $0.labels = set.spec.template.metadata.labels
+      $0.annotations[annotation] = "true"
+    }
+    (revision.data, revision.revision) = (ControllerRevision.patch(to: set.spec.template), 1)
+    return revision.json
+  }
+}
