@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 
 /// One change of one object, as it is stored in a segment file and sent to other API servers.
 ///
@@ -28,6 +29,10 @@ struct HistoryRecord: Equatable, Sendable {
   var origin = Bytes()
   /// The encrypted value; empty for a removal.
   var body = Bytes()
+
+  /// The origin of a version that differs from the previous one only in its `RecordedStatus` or its
+  /// field managers. It is also marked as observed, so that earlier releases do not list it.
+  static let statusOrigin = WriteOrigin(storeUser: Bytes(), client: "controller/status")
 
   private static let observedBit: UInt8 = 0x80
 

@@ -27,7 +27,7 @@ extension HistoryReader {
     }
     let items = try entries.map { entry -> JSONValue in
       var json = key(of: entry).map(identity) ?? JSONObject()
-      attribute(&json, to: entry)
+      attribute(&json, to: index.versions(from: entry).first { !isStatusUpdate($0) } ?? entry)
       json["content"] = .object(try declared(entry))
       return .object(json)
     }

@@ -109,7 +109,8 @@ final class HistoryReader {
       $0.operation == .create && $0.revision > namespace.createRevision
     }
     return wasReused
-      ? versions.first(where: \.isObserved)?.revision ?? .max : namespace.createRevision
+      ? versions.first { $0.isObserved && !isStatusUpdate($0) }?.revision ?? .max
+      : namespace.createRevision
   }
 
   private static func access(_ verb: String, _ key: ObjectKey) -> AccessAttributes {
@@ -147,7 +148,13 @@ final class HistoryReader {
 
   /// Whether an entry stands for a change. What a list found is one only after an unfilled gap.
   func isChange(_ entry: Entry) -> Bool {
-    !entry.isObserved || log.manifest.gaps.contains { $0.through == entry.revision && $0.after > 0 }
+    !entry.isObserved
+      || !isStatusUpdate(entry)
+        && log.manifest.gaps.contains { $0.through == entry.revision && $0.after > 0 }
+  }
+
+  func isStatusUpdate(_ entry: Entry) -> Bool {
+    entry.isObserved && index.origin(of: entry) == HistoryRecord.statusOrigin
   }
 
   /// Returns the object as it was stored; empty for a removal.

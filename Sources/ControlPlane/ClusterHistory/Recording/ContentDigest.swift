@@ -9,6 +9,8 @@ struct ContentDigest {
   let text: Int
   /// Changes exactly with the content, in whatever order its fields are.
   let content: Int
+  /// The hash of the `RecordedStatus`.
+  let recordedStatus: Int
 
   private static let status: Bytes = #""status":{"#
   private static let managedFields: Bytes = #""managedFields":["#
@@ -19,11 +21,13 @@ struct ContentDigest {
     hasher.combine(DeclaredContent.of(object))
     hasher.combine(DeclaredContent.isFinished(object, in: collection))
     (self.text, content) = (text, hasher.finalize())
+    recordedStatus = RecordedStatus(of: object, in: collection).hashValue
   }
 
-  /// Hashes a stored value without its managed fields, and without its status unless it can finish.
+  /// Hashes a stored value without its managed fields, and without its status unless it has pods.
+  /// The status of a custom resource without that subresource still changes its generation.
   static func text(of value: Bytes, in collection: Bytes) -> Int {
-    let (bytes, needsStatus) = (value.array, DeclaredContent.canFinish(collection))
+    let (bytes, needsStatus) = (value.array, DeclaredContent.hasPods(collection))
     var hasher = Hasher()
     var (offset, hashed, depth, isInMetadata) = (0, 0, 0, false)
     var skippedDepth: Int?

@@ -55,7 +55,9 @@ enum DeclaredContent {
     return declared
   }
 
-  static func canFinish(_ collection: Bytes) -> Bool { collection == pods || collection == jobs }
+  static func hasPods(_ collection: Bytes) -> Bool {
+    collection == jobs || WorkloadStatus.collections.contains(collection)
+  }
 
   /// Whether a Job or a pod has finished. An undo must know that, so it is recorded too.
   static func isFinished(_ object: JSONObject, in collection: Bytes) -> Bool {

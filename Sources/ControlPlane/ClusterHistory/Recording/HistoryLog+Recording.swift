@@ -53,7 +53,9 @@ extension HistoryLog {
     let collection = DeclaredContent.collection(of: change.key)
     guard !DeclaredContent.unrecordedPlurals.contains(collection) else { return }
     let known = index.entry(of: change.key).flatMap { $0.operation == .remove ? nil : $0 }
-    if known == nil, change.operation == .remove || DeclaredContent.isManaged(value, in: collection)
+    if known == nil,
+      change.operation == .remove
+        || DeclaredContent.isManaged(value, in: collection) && !change.isCreationByUser
     {
       if collection == DeclaredContent.pods { try recordDeletion(ofManagedPod: change, value) }
       return
@@ -64,7 +66,9 @@ extension HistoryLog {
       let (text, cached) = (
         ContentDigest.text(of: value, in: collection), known.flatMap { index[digestOf: $0] }
       )
-      if cached?.text == text { return }
+      // An undo restores the field managers in a separate write, which the next undo needs.
+      let isByUndo = UndoTag.of(WriteOrigin(decoding: change.origin).client) != nil
+      if cached?.text == text, !isByUndo { return }
       let object = DeclaredContent.object(in: value)
       digest = ContentDigest(text: text, object, in: collection)
       if let known {
@@ -73,7 +77,12 @@ extension HistoryLog {
             ContentDigest(
               text: 0, DeclaredContent.object(in: try self.value(known)), in: collection)
           }
-        if before.content == digest?.content { return index[digestOf: known] = digest }
+        if before.content == digest?.content {
+          guard known.operation.leavesActive, !change.isObserved,
+            isByUndo || before.recordedStatus != digest?.recordedStatus
+          else { return index[digestOf: known] = change.isObserved ? nil : digest }
+          (change.isObserved, change.origin) = (true, HistoryRecord.statusOrigin.encoded)
+        }
       }
       if object["metadata"]?["deletionTimestamp"]?.string != nil { change.operation = .terminate }
     }
@@ -92,5 +101,13 @@ extension HistoryLog {
     change.operation = .remove
     try append(change)
   }
+}
 
+extension HistoryRecord {
+  /// Whether a client created the object. It is recorded then, whichever owner it names.
+  fileprivate var isCreationByUser: Bool {
+    guard operation == .create else { return false }
+    let author = WriteOrigin(decoding: origin)
+    return !author.apiUser.isEmpty || author.client == "keelson"
+  }
 }
