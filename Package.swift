@@ -151,7 +151,7 @@ let table = [
     "ClusterHistory", "ControlPlane", .pure,
     [
       "Base", "JSON", "HTTP", "EtcdAPI", "Objects", "Informers", "Schemas", "ReconcilerKit",
-      "Registry", "APIServerCore",
+      "Registry", "Reconcilers", "APIServerCore",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
@@ -362,7 +362,7 @@ let tests: [String: [String]] = [
   "CELTests": [],
   "CLICoreTests": [],
   "ClusterCoreTests": ["Crypto"],
-  "ClusterHistoryTests": [],
+  "ClusterHistoryTests": ["Simulator"],
   "ConformanceTests": ["APIServer", "NodeAgent"],
   "ControllerRuntimeCoreTests": [],
   "CryptoTests": ["Linux"],

@@ -72,7 +72,8 @@ class Objects(Case):
 
     def test_a_namespace_is_not_deleted_with_what_others_put_in_it(self):
         self.create(manifest("ConfigMap", "content"))
-        self.assertIn("also deletes", self.fails("undo", f"ns/{self.namespace}", "--yes"))
+        creation = self.json("history", f"ns/{self.namespace}")["items"][-1]["revision"]
+        self.assertIn("also deletes", self.fails("undo", "--revision", str(creation), "--yes"))
 
     def test_an_owner_is_not_deleted_with_a_dependent_of_somebody_else(self):
         uid = self.create(manifest("ConfigMap", "owner"))["metadata"]["uid"]

@@ -77,7 +77,7 @@ extension HistoryRecorder {
     case .objects: return APIResponse(json: try reader.objects())
     case .diff: return APIResponse(json: try reader.diff())
     case .blame: return APIResponse(json: try reader.blame())
-    case .undo: return APIResponse(json: try UndoPlan(reader).json)
+    case .undo: return APIResponse(json: try UndoPlanner(reader).plan.json)
     case .purge:
       let request = Purge.request(for: try reader.keyToPurge(), by: next.request.user, at: now.wall)
       next.stage = .storingPurge(call(.txn(request)))

@@ -1,60 +1,74 @@
 import Base
-import HTTP
-import JSON
-import Objects
-import ReconcilerKit
+public import JSON
 
 /// One write of an undo. The client sends it as an ordinary API request with its own credentials.
-struct UndoStep {
-  let key: ObjectKey
-  /// Nil for a creation.
-  let live: StoredObject?
-  /// Nil for a deletion.
-  let target: JSONObject?
-  /// The field managers to restore afterwards. Otherwise the next server-side apply would conflict.
-  var managedFields: JSONValue?
-
-  /// The sort key. Dependencies precede workloads, and webhooks follow the workloads they need.
-  var order: (Int, Bytes) {
-    let first: [Kind] = [
-      .customResourceDefinition, .namespace, .priorityClass, .storageClass, .runtimeClass,
-      .serviceAccount, .clusterRole, .role, .clusterRoleBinding, .roleBinding, .secret, .configMap,
-      .persistentVolume, .persistentVolumeClaim, .networkPolicy, .service, .limitRange,
-      .resourceQuota,
-    ]
-    let rank =
-      first.firstIndex(of: key.kind) ?? first.count
-      + (AdmissionRules.isConfiguration(key.kind) ? 1 : 0)
-    return (target == nil ? 100 - rank : rank, StoreKey.object(key).bytes)
+public struct UndoStep: Equatable, Sendable {
+  public enum Action: String, Sendable {
+    case create, update, delete
   }
 
-  func json(_ reader: HistoryReader) -> JSONValue {
-    var json = reader.identity(of: key)
-    let apiVersion = (target ?? live?.json)?["apiVersion"]?.string ?? key.kind.apiVersion
-    // A stored value is not trusted to name a path.
-    let version = PercentEncoding.encoded(String(apiVersion.split(byte: "/").last ?? ""))
-    let root = key.kind.group.isEmpty ? "/api" : "/apis/\(key.kind.group)"
-    let scope = key.namespace.isEmpty ? "" : "/namespaces/\(PercentEncoding.encoded(key.namespace))"
-    let collection = "\(root)/\(version)\(scope)/\(key.kind.plural)"
-    var request = JSONObject()
-    request["path"] = .string("\(collection)/\(PercentEncoding.encoded(key.name))")
-    request["managedFields"] = managedFields
-    var fields: [FieldChange] = []
-    let resourceVersion = JSONValue.string("\(live?.modRevision ?? 0)")
-    switch (live, target) {
-    case (let live?, var target?):
-      fields = FieldChange.declared(from: live.json, to: target)
-      target.edit("metadata") { $0["resourceVersion"] = resourceVersion }
-      (json["action"], request["body"]) = ("update", .object(target))
-    case (nil, let target?): (json["action"], request["body"]) = ("create", .object(target))
-    case (_, nil):
-      json["action"] = "delete"
-      request["body"] = [
-        "propagationPolicy": "Background", "preconditions": ["resourceVersion": resourceVersion],
-      ]
-    }
-    json["fields"] = .array(fields.map { $0.json(of: key.kind) })
+  public let action: Action
+  /// The object's path in the API, and the body of the request.
+  public let path: String
+  public let body: JSONValue
+  /// The field managers to restore afterwards. Otherwise the next server-side apply would conflict.
+  public let managedFields: JSONValue?
+  /// The object as kubectl prints it, and its plural with the group.
+  let reference: String
+  let resource: String
+  let namespace: String
+  let name: String
+  /// The changed fields, as the history lists them.
+  let fields: [JSONValue]
+
+  /// The object as the arguments of a command.
+  public var title: String { reference + (namespace.isEmpty ? "" : " -n \(namespace)") }
+
+  /// Whether later objects would fail without this one, or start with the wrong data or template.
+  var isPrerequisite: Bool {
+    [
+      "namespaces", "persistentvolumes", "persistentvolumeclaims", "replicasets.apps",
+      "controllerrevisions.apps",
+    ].contains(resource)
+  }
+
+  /// Whether the step changes only owner references. An object that is restored before its owners
+  /// needs such a step, which no preview can show.
+  var changesOnlyOwners: Bool {
+    action == .update
+      && fields.allSatisfy {
+        $0["path"]?.string?.hasPrefix(bytes: "metadata.ownerReferences") == true
+      }
+  }
+
+  /// The step without its request, whose body can contain the values of a Secret.
+  var preview: JSONValue {
+    [
+      "object": .string(reference), "resource": .string(resource), "namespace": .string(namespace),
+      "name": .string(name), "action": .string(action.rawValue), "fields": .array(fields),
+    ]
+  }
+
+  var json: JSONValue {
+    var (json, request) = (preview.object ?? JSONObject(), JSONObject())
+    (request["path"], request["body"], request["managedFields"]) = (
+      .string(path), body, managedFields
+    )
     json["request"] = .object(request)
     return .object(json)
+  }
+}
+
+extension UndoStep {
+  /// Returns nil for an unknown action or an incomplete request.
+  init?(_ json: JSONValue) {
+    guard let action = json["action"]?.string.flatMap(Action.init), let request = json["request"],
+      let path = request["path"]?.string, let body = request["body"]
+    else { return nil }
+    func text(_ name: String) -> String { json[name]?.string ?? "" }
+    self.init(
+      action: action, path: path, body: body, managedFields: request["managedFields"],
+      reference: text("object"), resource: text("resource"), namespace: text("namespace"),
+      name: text("name"), fields: json["fields"]?.array ?? [])
   }
 }

@@ -1,10 +1,9 @@
 import Base
 import CLICore
+import ClusterHistory
 import CommandKit
 import EventLoop
 import JSON
-import KubeClientCore
-import Objects
 
 extension Command {
   static let undo = Command(
@@ -18,10 +17,13 @@ extension Command {
     flags.declare("id", .text, help: "revert an earlier undo")
     flags.declare("dry-run", .boolean, help: "show the preview, and change nothing")
     flags.declare("yes", letter: "y", .boolean, help: "do not ask for confirmation")
-    flags.declare("force", .boolean, help: "overwrite later changes that conflict")
+    flags.declare(
+      "force", .boolean, help: "accept conflicts: overwrite later changes, delete volumes")
+    flags.declare(
+      "wait", .boolean, default: "true", help: "wait until what was ready before is ready again")
     flags.declare(
       "timeout", .duration, default: "2m",
-      help: "how long to wait for a deletion to finish, or for a volume to be recovered")
+      help: "how long to wait for deletions, unavailable webhooks, volumes and pods")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in onLoop { try await undo(values, loop: $0) } }
@@ -37,28 +39,25 @@ extension Command {
     }
     let isJSON = values.text("output") == "json"
     let log: @Sendable (String) -> Void = { isJSON ? complain($0) : say($0) }
-    var run = UndoRun(
-      query: query, isForced: values.boolean("force"), timeout: values.duration("timeout"), log: log
-    )
-    let plan = try await run.prepare()
-    let count = plan.at("steps").elements.count
-    let problems = plan.texts("problems")
-    if count == 0, problems.isEmpty { log("Nothing to undo.") }
-    say(isJSON ? preview(plan).text(.indented) : Report.undo(plan))
-    let rejections = try await run.check(plan)
+    var client = UndoClient(query: query, log: log)
+    client.options.isForced = values.boolean("force")
+    client.options.waitsUntilReady = values.boolean("wait")
+    client.options.timeout = values.duration("timeout")
+    let plan = try await client.prepare()
+    let count = Set((plan.steps + plan.deferred).map(\.path)).count
+    if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
+    say(isJSON ? plan.preview.text(.indented) : Report.undo(plan.preview))
+    let rejections = try await client.check(plan)
     for rejection in rejections { complain(Report.line("Refused in a dry run: \(rejection)")) }
-    if values.boolean("dry-run") { return problems.isEmpty && rejections.isEmpty ? 0 : 1 }
+    if values.boolean("dry-run") || count == 0 && !plan.problems.isEmpty {
+      return plan.problems.isEmpty && rejections.isEmpty && !plan.predictsFailure ? 0 : 1
+    }
     if count > 0, !values.boolean("yes") {
       try confirm("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
-    let failures = try await run.perform(plan)
-    if !run.written.isEmpty {
-      log("To revert this undo, run: keelson undo --id \(plan.text("id"))")
-    }
-    for failure in (count > 0 ? problems : []) + failures {
-      complain(Report.line("Not undone: \(failure)"))
-    }
-    return problems.isEmpty && failures.isEmpty ? 0 : 1
+    let failures = try await client.perform(plan)
+    for failure in failures { complain(Report.line("Not undone: \(failure)")) }
+    return failures.isEmpty ? 0 : 1
   }
 
   private static func checkUndoFlags(_ values: FlagValues) throws(BadFlag) {
@@ -75,12 +74,5 @@ extension Command {
     guard isScoped || !values.isGiven("since") else {
       throw BadFlag("--since needs KIND/NAME, -n or --user; for the whole cluster, add -A")
     }
-  }
-
-  /// Leaves out the request bodies, which contain the values of Secrets.
-  private static func preview(_ plan: JSONValue) -> JSONValue {
-    var json = plan.object?.without("tag", "until", "terminating", "recovering") ?? JSONObject()
-    json["steps"] = .array(plan.at("steps").elements.map { $0.merging(["request": .null]) })
-    return .object(json)
   }
 }

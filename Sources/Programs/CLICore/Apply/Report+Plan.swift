@@ -13,7 +13,7 @@ extension Report {
     return Report(text: text, json: json)
   }
 
-  private static func pods(of workload: JSONValue) -> String? {
+  static func pods(of workload: JSONValue) -> String? {
     let (stopped, started) = (workload.texts("stopped"), Int(workload["started"]?.int64 ?? 0))
     let restarted = min(stopped.count, started)
     let counts = [

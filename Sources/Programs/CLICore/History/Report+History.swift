@@ -59,9 +59,13 @@ extension Report {
 
   /// Returns the preview of an undo.
   public static func undo(_ plan: JSONValue) -> String {
-    objects(plan.at("steps")) + section("Notes", plan.texts("notes"))
+    let forecast = plan.at("forecast")
+    return objects(plan.at("steps"))
+      + section("Pods", forecast.at("workloads").elements.compactMap(pods))
+      + section("Predicted problems", forecast.texts("problems") + forecast.texts("warnings"))
+      + section("Notes", plan.texts("notes"))
       + section("Cannot be undone", plan.texts("problems"))
-      + section("Conflicts with later changes", plan.texts("conflicts"))
+      + section("Conflicts", plan.texts("conflicts"))
   }
 
   /// Returns the sentence with which `why` names a change.

@@ -35,9 +35,8 @@ extension Demonstration {
 
     stage.tell(
       "One command brings it back.", "undo namespace/\(namespace) --yes", program: "keelson")
-    var run = UndoRun(query: query) { stage.saw($0) }
-    let plan = try await run.prepare()
-    if let failure = try await run.perform(plan).first { throw DemoFailure(failure) }
+    let client = UndoClient(query: query) { stage.saw($0) }
+    if let failure = try await client.perform(client.prepare()).first { throw DemoFailure(failure) }
     _ = try await stage.awaitReady(2, of: web.name)
     try await stage.readNote(note)
   }

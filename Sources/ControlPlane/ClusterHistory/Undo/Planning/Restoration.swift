@@ -16,6 +16,7 @@ struct Restoration {
   private(set) var retainedVolume: StoredObject?
   private let key: ObjectKey
   private let reader: HistoryReader
+  private let selection: UndoSelection
   private let deletion: HistoryIndex.Entry
 
   /// A controller creates its objects of these kinds again.
@@ -27,12 +28,17 @@ struct Restoration {
   ]
 
   init(
-    of last: JSONObject, at key: ObjectKey, deletion: HistoryIndex.Entry, _ reader: HistoryReader
+    of last: JSONObject, at key: ObjectKey, deletion: HistoryIndex.Entry,
+    _ selection: UndoSelection, _ reader: HistoryReader
   ) throws {
-    (self.key, self.reader, self.deletion) = (key, reader, deletion)
+    (self.key, self.reader, self.selection, self.deletion) = (key, reader, selection, deletion)
     let meta = ObjectMeta(of: last)
-    if meta.controller != nil, Self.regeneratedKinds.contains(key.kind) { return }
-    if let pod = meta.controller, pod.kind == "Pod", key.name.hasPrefix(bytes: pod.name + "-") {
+    if let owner = meta.controller, Self.regeneratedKinds.contains(key.kind),
+      owner.apiVersion != "v1" || ["Node", "Pod", "ReplicationController"].contains(owner.kind)
+    {
+      return
+    }
+    if meta.isEphemeralClaim {
       notes.append("it belonged to one pod, so it is not restored")
       return
     }
@@ -50,6 +56,30 @@ struct Restoration {
     restored.metadata.ownerReferences = Self.existing(
       restored.metadata.ownerReferences, of: key, in: view)
     object = try adjusted(restored.json)
+    if key.kind.isCustom { try restoreStatus() }
+  }
+
+  /// Without its status, an operator can take finished work for new.
+  private mutating func restoreStatus() throws {
+    let definition = try key.containers.last.flatMap(lastVersion)
+    let hasSubresource = definition?["spec"]?["versions"]?.array?.contains {
+      $0["storage"] == true && $0["subresources"]?["status"]?.object != nil
+    }
+    guard hasSubresource == false else {
+      return notes.append("it starts without a status, so its operator may repeat finished work")
+    }
+    guard let last = deletion.operation == .terminate ? deletion : reader.replaced(by: deletion),
+      let status = try reader.stored(last)["status"]
+    else { return }
+    object?["status"] = status
+    notes.append("it gets the status that it had at \(last.time.rfc3339)")
+  }
+
+  /// Returns the last version of another object, even if the user may not read it.
+  private func lastVersion(of key: ObjectKey) throws -> JSONObject? {
+    try view[key]?.json
+      ?? reader.index.versions(from: reader.index.entry(of: StoreKey.object(key).bytes))
+      .first { $0.operation != .remove }.map(reader.stored)
   }
 
   /// Returns references to the owners' current objects. One to an owner that does not exist would
@@ -78,15 +108,7 @@ struct Restoration {
     case .pod: return try pod(json)
     case .service: return service(json)
     case .persistentVolumeClaim: return try claim(json)
-    case .persistentVolume:
-      var volume = CoreV1.PersistentVolume(json)
-      volume.spec.claimRef?.uid = ""
-      let isProvisioned = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"] != nil
-      guard isProvisioned, volume.spec.persistentVolumeReclaimPolicy == "Delete" else {
-        return volume.json
-      }
-      notes.append("a provisioned volume is restored only through its PersistentVolumeClaim")
-      return nil
+    case .persistentVolume: return try volume(json)
     case .secret where json["type"] == "kubernetes.io/service-account-token":
       notes.append("it gets a new token")
       var secret = AnyKind.Object(json.without("data"))
@@ -138,6 +160,30 @@ struct Restoration {
     return service.json
   }
 
+  private mutating func volume(_ json: JSONObject) throws -> JSONObject? {
+    var volume = CoreV1.PersistentVolume(json)
+    // The policy at the end decides whether the data still exists.
+    let last = CoreV1.PersistentVolume(try lastVersion(of: key) ?? json)
+    if view[key]?.meta.isBeingDeleted == true,
+      view.object(uid: last.spec.claimRef?.uid ?? "")?.meta.isBeingDeleted == false
+    {
+      problems.append(
+        "its deletion cannot be canceled; it stays usable until its claim is deleted, and the "
+          + "reclaim policy Retain keeps its data after that")
+      return nil
+    }
+    volume.spec.claimRef?.uid = ""
+    guard last.metadata.annotations["pv.kubernetes.io/provisioned-by"] != nil,
+      last.spec.persistentVolumeReclaimPolicy == "Delete"
+    else { return volume.json }
+    if last.spec.claimRef.flatMap(ObjectKey.init(claim:)).flatMap({ selection.firstEntries[$0] })
+      == nil
+    {
+      problems.append("a provisioned volume is restored only through its PersistentVolumeClaim")
+    }
+    return nil
+  }
+
   private mutating func claim(_ json: JSONObject) throws -> JSONObject {
     var claim = CoreV1.PersistentVolumeClaim(json)
     let name = claim.spec.volumeName
@@ -147,16 +193,15 @@ struct Restoration {
     }
     // The claim's user need not be allowed to read the volume; only its node is shown.
     let volumeKey = ObjectKey(.persistentVolume, name: name)
-    let last = reader.index.versions(from: reader.index.entry(of: StoreKey.object(volumeKey).bytes))
-      .first { $0.operation != .remove }
-    let volume = CoreV1.PersistentVolume(try last.map(reader.stored) ?? JSONObject())
+    let volume = CoreV1.PersistentVolume(try lastVersion(of: volumeKey) ?? JSONObject())
     let provisioner = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"]
     guard provisioner != nil, volume.spec.persistentVolumeReclaimPolicy == "Delete",
       view[volumeKey].map(DeletionProtection.isProtected) != true
     else {
       let holder = volume.spec.claimRef
-      if view[volumeKey] == nil {
-        notes.append("it stays Pending until the deleted PersistentVolume \(name) is restored")
+      if view[volumeKey]?.meta.isBeingDeleted != false {
+        guard selection.firstEntries[volumeKey] == nil else { return claim.json }
+        problems.append("it stays Pending until the deleted PersistentVolume \(name) is restored")
       } else if let holder, (holder.namespace, holder.name) != (key.namespace, key.name) {
         problems.append("its volume \(name) now belongs to another claim, so it stays Pending")
       } else if holder?.uid.isEmpty == false {

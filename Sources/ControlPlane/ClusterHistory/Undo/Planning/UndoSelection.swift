@@ -3,13 +3,17 @@ import Base
 import EtcdAPI
 import JSON
 import Objects
+import ReconcilerKit
+import Registry
 
 /// The changes that an undo reverts: those that the request names, and the deletions they caused.
 struct UndoSelection {
   typealias Entry = HistoryIndex.Entry
 
   /// The selected entries by their position in the index.
-  private(set) var entries: [Int32: Entry] = [:]
+  private var entries: [Int32: Entry] = [:]
+  private(set) var firstEntries: [ObjectKey: Entry] = [:]
+  private var deletedUIDs: Set<String> = []
   private(set) var tag: UndoTag
   /// Later changes are not selected, so that the undo does not select its own writes.
   let until: Int64
@@ -19,6 +23,8 @@ struct UndoSelection {
   private let reader: HistoryReader
 
   private static let resumableMilliseconds: Int64 = 86_400_000
+  /// Changes by one user within this time probably come from one command.
+  private static let commandMilliseconds: Int64 = 60_000
 
   init(_ reader: HistoryReader) throws {
     self.reader = reader
@@ -41,12 +47,39 @@ struct UndoSelection {
         "no change by \(request["user"] ?? "a user") matches; check with 'keelson history'")
     }
     try selectConsequences()
+    noteEarlierDeletions()
   }
 
   func contains(_ entry: Entry) -> Bool { entries[entry.position] != nil }
 
   /// Whether this undo, or an earlier run of the same command, made a change.
   func isOwn(_ entry: Entry) -> Bool { reader.undoTag(of: entry)?.command == tag.command }
+
+  /// Returns the revision before the first selected change of an object or its namespace. The pods
+  /// of a namespace are deleted before their workloads.
+  func revisionBefore(_ key: ObjectKey) -> Int64 {
+    guard let first = firstEntries[key]?.revision else { return until }
+    let deletions = key.containers.compactMap { selectedDeletion(of: $0, at: first)?.revision }
+    return (deletions.min() ?? first) - 1
+  }
+
+  func versionBefore(_ key: ObjectKey) -> Entry? {
+    reader.entry(of: key, at: revisionBefore(key)).flatMap { $0.operation.leavesActive ? $0 : nil }
+  }
+
+  /// The objects that the garbage collector has yet to delete because of a selected deletion.
+  var remainingDependents: [ObjectKey] {
+    let view = reader.request.view
+    return deletedUIDs.sorted().flatMap(view.dependents).filter { object in
+      !object.meta.isBeingDeleted && !DeletionProtection.isProtected(object)
+        && object.meta.owners.allSatisfy {
+          deletedUIDs.contains($0.uid) && view.object(uid: $0.uid) == nil
+        }
+    }
+    .compactMap(\.objectKey).filter {
+      $0.kind == .controllerRevision || reader.entry(of: $0, at: reader.request.revision) != nil
+    }
+  }
 
   private var index: HistoryIndex { reader.index }
 
@@ -99,28 +132,91 @@ struct UndoSelection {
   /// Repeating a command must not delete what it has restored, so such a creation is passed over.
   private mutating func lastChange() throws -> [Entry] {
     let (key, last) = try reader.namedObject()
+    var hasSkipped = false
     for entry in index.versions(from: last)
     where entry.revision <= until && reader.isUndoable(entry) {
       // An object that a controller deleted, for example with its namespace, is restored too.
       let isDeleted = !entry.operation.leavesActive && reader.request["user"] == nil
       guard isByRequestedUser(entry) || isDeleted else { continue }
-      guard entry.operation == .create, let id = reader.undoTag(of: entry)?.id else {
-        return [entry] + deletion(replacedBy: entry)
+      if entry.operation == .create, let id = reader.undoTag(of: entry)?.id {
+        notes.append("undo \(id) restored \(reader.title(of: key)); to revert it, use --id \(id)")
+      } else if try isOperatorMetadata(entry) {
+        if !hasSkipped {
+          notes.append("not reverted: " + reader.describe(entry, as: "changed only metadata"))
+        }
+        hasSkipped = true
+      } else if entry.operation == .create {
+        return creation(entry, of: key)
+      } else {
+        notes.append(
+          reader.describe(entry, as: entry.operation == .update ? "changed it" : "deleted it"))
+        return [entry]
       }
-      notes.append("undo \(id) restored \(reader.title(of: key)); to revert it, use --id \(id)")
     }
     notes.append("the history has no change of \(reader.title(of: key)) by a user")
     return []
   }
 
-  /// `kubectl replace --force` is one change, although it deletes and creates the object.
-  private func deletion(replacedBy creation: Entry) -> [Entry] {
-    guard creation.operation == .create,
-      let deletion = index.versions(from: index.previous(creation)).first(where: reader.isUndoable),
-      index.origin(of: deletion).user == index.origin(of: creation).user,
-      creation.time.milliseconds - deletion.time.milliseconds < 60_000
-    else { return [] }
-    return [deletion]
+  /// Whether another service account changed nothing but metadata, as operators do in response to
+  /// the change that the user means.
+  private func isOperatorMetadata(_ entry: Entry) throws -> Bool {
+    guard entry.operation == .update, reader.request["user"] == nil, isByOperator(entry),
+      reader.undoTag(of: entry) == nil, let previous = reader.replaced(by: entry)
+    else { return false }
+    return try reader.declared(entry).without("metadata")
+      == reader.declared(previous).without("metadata")
+  }
+
+  private func isByOperator(_ entry: Entry) -> Bool {
+    let user = index.origin(of: entry).apiUser
+    return user.hasPrefix("system:") && user != Bytes(reader.request.user)
+  }
+
+  /// Returns what to revert if the last change of the named object is its creation.
+  private mutating func creation(_ entry: Entry, of key: ObjectKey) -> [Entry] {
+    let deletion = index.versions(from: index.previous(entry)).first(where: reader.isUndoable)
+    var message = reader.describe(entry, as: "created it")
+    if let deletion, reader.mayRead(deletion) {
+      // `kubectl replace --force` is one change, although it deletes and creates the object.
+      if isSameCommand(deletion, entry) { return [entry, deletion] }
+      message +=
+        ", after \(reader.describe(deletion, as: "deleted it")); to restore what was deleted, "
+        + "run 'keelson undo --revision \(deletion.revision)'"
+    } else if ![.namespace, .persistentVolume, .persistentVolumeClaim].contains(key.kind) {
+      notes.append(message)
+      return [entry]
+    }
+    problems.append("\(reader.title(of: key)): an undo by name does not delete it; \(message)")
+    return []
+  }
+
+  private func isSameCommand(_ first: Entry, _ second: Entry) -> Bool {
+    index.origin(of: first).user == index.origin(of: second).user
+      && second.time.milliseconds - first.time.milliseconds < Self.commandMilliseconds
+  }
+
+  /// `kubectl delete -f` can delete the contents of a namespace just before the namespace.
+  private mutating func noteEarlierDeletions() {
+    guard let key = reader.named, key.kind == .namespace, let deletion = firstEntries[key],
+      !deletion.operation.leavesActive
+    else { return }
+    let earlier = index.entries(after: 0, through: deletion.revision - 1).reversed()
+      .prefix { deletion.time.milliseconds - $0.time.milliseconds < Self.commandMilliseconds }
+      .filter { entry in
+        guard !entry.operation.leavesActive, isSameCommand(entry, deletion),
+          reader.isUndoable(entry),
+          reader.mayRead(entry), let other = reader.key(of: entry)
+        else { return false }
+        return other.namespace == key.name && firstEntries[other] == nil
+          && reader.request.view[other] == nil
+      }
+    guard let first = earlier.last else { return }
+    let names =
+      earlier.prefix(5).compactMap(reader.key).map(reader.reference)
+      + (earlier.count > 5 ? ["..."] : [])
+    notes.append(
+      "the same user deleted \(names.joined(separator: ", ")) just before; to restore everything, "
+        + "run 'keelson undo -n \(key.name) --since \(first.revision - 1)'")
   }
 
   private func isByRequestedUser(_ entry: Entry) -> Bool {
@@ -130,27 +226,38 @@ struct UndoSelection {
 
   private mutating func select(_ entry: Entry) {
     guard reader.isUndoable(entry) else { return }
-    guard !reader.mayRead(entry) else { return entries[entry.position] = entry }
+    if reader.mayRead(entry), let key = reader.key(of: entry) {
+      if entry.position < firstEntries[key]?.position ?? .max { firstEntries[key] = entry }
+      return entries[entry.position] = entry
+    }
     let note = "objects that you are not allowed to list are left out"
     if !notes.contains(note) { notes.append(note) }
   }
 
-  /// Selects the deletions that followed from that of a namespace, a definition or an owner, and
-  /// from scaling a StatefulSet down.
+  /// Selects the deletions that followed from that of a namespace, a definition or an owner, whoever
+  /// made them, and from scaling a StatefulSet down.
   private mutating func selectConsequences() throws {
     let deletions = entries.values.filter {
       !$0.operation.leavesActive || reader.key(of: $0)?.kind == .statefulSet
     }
     guard let first = deletions.map(\.revision).min() else { return }
-    let collector = WriteOrigin.client(ofController: "garbage-collector")
-    var deletedUIDs: Set<String> = []
+    let scopes = Set(deletions.compactMap { reader.key(of: $0)?.scope })
+    // The writes with which operators have finished the deletion of selected objects.
+    var finalizations: [Entry] = []
     for entry in index.entries(after: first - 1, through: reader.request.revision)
     where !entry.operation.leavesActive && reader.isUndoable(entry) {
       guard let key = reader.key(of: entry) else { continue }
-      if key.containers.contains(where: { isDeletedBySelection($0, at: entry.revision) }) {
+      finalizations.removeAll { $0.revision < entry.revision }
+      if key.containers.contains(where: { selectedDeletion(of: $0, at: entry.revision) != nil })
+        || finalizations.contains(where: {
+          index.origin(of: $0) == index.origin(of: entry)
+            && reader.key(of: $0)?.namespace == key.namespace
+        })
+      {
         select(entry)
       }
-      guard contains(entry) || index.origin(of: entry).client == collector,
+      guard
+        contains(entry) || key.namespace.isEmpty || !scopes.isDisjoint(with: ["", key.namespace]),
         let previous = reader.replaced(by: entry)
       else { continue }
       let meta = ObjectMeta(of: try reader.stored(previous))
@@ -158,7 +265,13 @@ struct UndoSelection {
       for pod in meta.owners where pod.kind == "Pod" && key.kind == .persistentVolumeClaim {
         if try isScaledAway(pod.name, in: key.namespace, by: entry.revision) { select(entry) }
       }
-      if contains(entry) { deletedUIDs.insert(meta.uid) }
+      guard contains(entry) else { continue }
+      deletedUIDs.insert(meta.uid)
+      guard key.kind.isCustom else { continue }
+      let later = index.versions(from: index.entry(of: index.key(of: entry))).prefix {
+        $0.revision > entry.revision
+      }
+      finalizations += later.reversed().prefix { !$0.operation.leavesActive }.filter(isByOperator)
     }
   }
 
@@ -177,9 +290,9 @@ struct UndoSelection {
     return removal.map(contains) ?? false
   }
 
-  private func isDeletedBySelection(_ key: ObjectKey, at revision: Int64) -> Bool {
+  private func selectedDeletion(of key: ObjectKey, at revision: Int64) -> Entry? {
     index.versions(from: reader.entry(of: key, at: revision))
-      .prefix { !$0.operation.leavesActive }.contains(where: contains)
+      .prefix { !$0.operation.leavesActive }.first(where: contains)
   }
 }
 

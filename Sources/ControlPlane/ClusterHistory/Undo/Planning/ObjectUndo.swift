@@ -20,6 +20,8 @@ struct ObjectUndo {
   private(set) var deletion: Entry?
   /// The owners that the object had, if an earlier undo has restored it.
   private(set) var formerOwners: [MetaV1.OwnerReference] = []
+  /// A deletion that is not selected, of an object that an undo has restored.
+  private(set) var repeatedDeletion: Entry?
   /// How the undo would overwrite changes that are not selected.
   private(set) var conflicts: [String] = []
   private(set) var isVersionMissing = false
@@ -48,11 +50,14 @@ struct ObjectUndo {
       {
         // This deletion has been undone already.
         rest.removeFirst()
+        if target == nil { repeatedDeletion = others.first { !$0.operation.leavesActive } }
         formerOwners =
           try reader.replaced(by: deletion).map {
             AnyKind.Object(try reader.stored($0)).metadata.ownerReferences
           }
           ?? []
+        // The object that this undo has created is without the earlier changes too.
+        if selection.isOwn(entry) { break }
       } else if selection.contains(entry) {
         try revert(entry)
       } else {
@@ -81,6 +86,7 @@ struct ObjectUndo {
 
   private mutating func revert(_ entry: Entry) throws {
     let byUser = lastByOtherUser
+    repeatedDeletion = nil
     guard entry.operation != .create else {
       if target != nil, let byUser { conflict("changed it", byUser) }
       return (target, original, deletion) = (nil, nil, nil)

@@ -1,0 +1,140 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Finds the writes of an undo that delete a volume, or objects that the undo does not list.
+///
+/// It does not rely on the forecast, which knows nothing of operators and external provisioners.
+struct DataLossCheck {
+  private(set) var conflicts: [String] = []
+  /// The volumes that may get the reclaim policy `Delete` only when they are bound again.
+  private(set) var awaitingBinding: Set<ObjectKey> = []
+  private let selection: UndoSelection
+  private let reader: HistoryReader
+  private let created: Set<ObjectKey>
+  /// The objects that have an owner after the writes, by the owner's UID.
+  private var futureDependents: [String: [StoredObject]] = [:]
+
+  init(_ writes: [PlannedWrite], _ selection: UndoSelection, _ reader: HistoryReader) {
+    (self.selection, self.reader) = (selection, reader)
+    created = Set(writes.filter { $0.live == nil }.map(\.key))
+    for write in writes {
+      guard let target = write.target else { continue }
+      let object = StoredObject(
+        key: .object(write.key), json: target, createRevision: 0, modRevision: 0)
+      for owner in object.meta.owners { futureDependents[owner.uid, default: []].append(object) }
+    }
+    for write in writes {
+      guard let live = write.live else { continue }
+      let loss: String? =
+        switch (write.target, write.key.kind) {
+        case (nil, _): lossByDeletion(of: live, at: write.key)
+        case (let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
+        case (let target?, .statefulSet): lossByScaling(to: AppsV1.StatefulSet(target))
+        default: nil
+        }
+      if let loss { conflicts.append("\(reader.title(of: write.key)): \(loss)") }
+    }
+  }
+
+  private var view: ClusterView { reader.request.view }
+
+  private func lossByDeletion(of root: StoredObject, at key: ObjectKey) -> String? {
+    if Self.hasData(root) { return "deleting it can delete the data in its volume" }
+    let deleted = objects(deletedWith: root)
+    let found =
+      deleted.first(where: Self.hasData)
+      ?? deleted.first { object in
+        // A controller can create its objects again.
+        guard object.meta.controller == nil, let creation = creation(of: object),
+          !reader.index.origin(of: creation).isController
+        else { return false }
+        let isDefault = object.objectKey?.kind == .serviceAccount && object.meta.name == "default"
+        return !selection.contains(creation) || key.kind == .namespace && !isDefault
+      }
+    if let found { return "deleting it also deletes \(name(of: found))" }
+    // Operators also delete claims that have no owner reference.
+    for object in [root] + deleted where object.objectKey?.kind.isCustom == true {
+      let namespace = object.meta.namespace.isEmpty ? nil : object.meta.namespace
+      guard let finalizer = object.meta.finalizers.first,
+        let claim = view.objects(.persistentVolumeClaim, in: namespace).first(where: Self.hasData)
+      else { continue }
+      return "deleting it runs the finalizer \(finalizer), which could delete \(name(of: claim))"
+    }
+    return nil
+  }
+
+  private func objects(deletedWith root: StoredObject) -> [StoredObject] {
+    var (found, seen, position) = ([root], Set([root.key]), 0)
+    while position < found.count, let key = found[position].objectKey {
+      let uid = found[position].meta.uid
+      var next = DeletionProtection.contents(of: key, in: view).flatMap { view.objects($0, in: $1) }
+      next += view.dependents(of: uid) + (futureDependents[uid] ?? [])
+      found += next.filter { seen.insert($0.key).inserted }
+      position += 1
+    }
+    return Array(found.dropFirst())
+  }
+
+  /// A provisioner deletes a volume that is released, whichever claim is about to bind to it.
+  private mutating func lossByUpdate(ofVolume live: StoredObject, to target: JSONObject) -> String?
+  {
+    let volume = CoreV1.PersistentVolume(target)
+    guard volume.spec.persistentVolumeReclaimPolicy != "Retain" else { return nil }
+    let key = volume.spec.claimRef.flatMap(ObjectKey.init(claim:))
+    let claim = key.flatMap { view[$0] }.flatMap { $0.meta.isBeingDeleted ? nil : $0 }
+    let isUnclaimed = !["", claim?.meta.uid].contains(volume.spec.claimRef?.uid ?? "")
+    if isUnclaimed, key.map(created.contains) != true {
+      return "its claim was deleted, so the reclaim policy would delete its data"
+    }
+    if isUnclaimed || ["Released", "Failed"].contains(CoreV1.PersistentVolume(live).status.phase) {
+      awaitingBinding.insert(ObjectKey(.persistentVolume, name: live.meta.name))
+    }
+    return nil
+  }
+
+  private func lossByScaling(to set: AppsV1.StatefulSet) -> String? {
+    guard set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled == "Delete" else { return nil }
+    let stems = Set(
+      set.spec.volumeClaimTemplates.map { "\($0.metadata.name)-\(set.metadata.name)" })
+    let start = max(0, set.spec.ordinals?.start ?? 0)
+    let surplus = view.objects(.persistentVolumeClaim, in: set.metadata.namespace).first { claim in
+      guard let (stem, digits) = claim.meta.name.split(atLast: "-"), let ordinal = Int64(digits),
+        stems.contains(String(stem)), !claim.meta.isBeingDeleted
+      else { return false }
+      return ordinal < start || ordinal - start >= set.spec.replicas ?? 1
+    }
+    return surplus.map { "scaling it down deletes \(name(of: $0)), because of whenScaled: Delete" }
+  }
+
+  private static func hasData(_ object: StoredObject) -> Bool {
+    guard object.objectKey?.kind == .persistentVolumeClaim else {
+      return object.objectKey?.kind == .persistentVolume
+        && CoreV1.PersistentVolume(object).spec.claimRef != nil
+    }
+    // A claim that is not bound yet can be, by the time that it is deleted.
+    return !object.meta.isEphemeralClaim
+  }
+
+  private func creation(of object: StoredObject) -> HistoryIndex.Entry? {
+    let versions = reader.index.versions(from: reader.index.entry(of: object.keyBytes))
+    return versions.first { $0.revision == object.createRevision } ?? Array(versions).last
+  }
+
+  private func name(of object: StoredObject) -> String {
+    guard let key = object.objectKey, reader.entry(of: key, at: reader.request.revision) != nil
+    else { return "another object" }
+    return reader.reference(to: key)
+  }
+}
+
+extension ObjectMeta {
+  /// Whether the object is a claim that was created for one pod.
+  var isEphemeralClaim: Bool {
+    controller.map { $0.kind == "Pod" && name.hasPrefix(bytes: $0.name + "-") } ?? false
+  }
+}

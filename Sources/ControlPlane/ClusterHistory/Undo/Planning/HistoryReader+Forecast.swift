@@ -1,0 +1,44 @@
+import APIServerCore
+import Base
+import Objects
+import ReconcilerKit
+import Reconcilers
+import Registry
+
+extension HistoryReader {
+  /// Recording waits for a forecast, so it is shorter than that of `keelson plan`.
+  private static let forecastWritesMax: Int64 = 10_000
+
+  /// Predicts the effects of an undo on the objects that the user may list. Returns nil if the user
+  /// may not make the writes.
+  func forecast(of writes: [PlannedWrite]) -> Forecast? {
+    let isAllowed = writes.allSatisfy {
+      request.allows(
+        AccessAttributes($0.action.rawValue, $0.key.kind, in: $0.key.scope, name: $0.key.name))
+    }
+    guard isAllowed, !writes.isEmpty else { return nil }
+    // Other namespaces matter only through the resources that their pods take.
+    let scopes = Set(writes.map(\.key.scope))
+    let objects = request.view.objects(in: .registry).filter { object in
+      guard let key = object.objectKey, key.kind != .event else { return false }
+      return key.kind == .pod || key.namespace.isEmpty
+        || !scopes.isDisjoint(with: ["", key.namespace])
+    }
+    var registry = ObjectRegistry(writer: "keelson-undo")
+    registry.hasAdmissionRules = true
+    registry.hasServiceAccounts = request.view.count(of: .serviceAccount) > 0
+    var settings = Forecast.Settings(registry: registry)
+    settings.writesMax = Self.forecastWritesMax
+    var forecast = Forecast(
+      of: writes.map { .set($0.key, $0.target) }, in: ClusterView(Array(objects)),
+      at: request.revision,
+      settings: settings,
+      context: PlanContext(now: now, random: PRNG(seed: UInt64(bitPattern: now.milliseconds))))
+    forecast.restrict { key in
+      [key.kind, .pod].allSatisfy {
+        request.allows(AccessAttributes("list", $0, in: key.namespace))
+      }
+    }
+    return forecast
+  }
+}

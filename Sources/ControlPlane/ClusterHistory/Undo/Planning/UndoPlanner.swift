@@ -1,0 +1,167 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+import Registry
+
+/// Makes an `UndoPlan` from the history and the current state.
+struct UndoPlanner {
+  private(set) var plan: UndoPlan
+  private let reader: HistoryReader
+  private let selection: UndoSelection
+  private var writes: [PlannedWrite] = []
+  /// The writes that let retained volumes bind to their restored claims.
+  private var reservations: [ObjectKey: PlannedWrite] = [:]
+  private var readiness: ReadinessCheck
+
+  init(_ reader: HistoryReader) throws {
+    (self.reader, readiness) = (reader, ReadinessCheck(reader))
+    selection = try UndoSelection(reader)
+    plan = UndoPlan(id: selection.tag.id, tag: selection.tag.text, until: selection.until)
+    (plan.notes, plan.problems) = (selection.notes, selection.problems)
+    plan.terminating = selection.remainingDependents.map(reader.title)
+    for (key, entry) in selection.firstEntries.sorted(by: { $0.value.position < $1.value.position })
+    where !key.containers.contains(where: isDeletedByThisUndo) {
+      try add(ObjectUndo(key, from: entry.revision, selection, reader))
+    }
+    let losses = DataLossCheck(writes, selection, reader)
+    let later = losses.awaitingBinding.union(reservations.keys)
+    plan.deferred = writes.filter { later.contains($0.key) }.map { $0.step(reader) }
+    writes = (writes.filter { !later.contains($0.key) } + reservations.values).sorted {
+      $0.order < $1.order
+    }
+    plan.steps = writes.map { $0.step(reader) }
+    plan.conflicts += losses.conflicts
+    plan.problems += readiness.problems
+    plan.unready = readiness.unready
+    guard reader.request["forecast"] == "true", plan.terminating.isEmpty,
+      let forecast = reader.forecast(of: writes)
+    else { return }
+    plan.forecast = forecast.effects
+    plan.predictsFailure = !readiness.workloads.isDisjoint(
+      with: forecast.problems.compactMap(\.key))
+  }
+
+  private var view: ClusterView { reader.request.view }
+
+  private func isDeletedByThisUndo(_ key: ObjectKey) -> Bool {
+    reader.index.versions(from: reader.entry(of: key, at: reader.request.revision))
+      .prefix { !$0.operation.leavesActive }.contains {
+        selection.isOwn($0) && !selection.contains($0)
+      }
+  }
+
+  private mutating func add(_ undo: ObjectUndo) throws {
+    let (key, title) = (undo.key, reader.title(of: undo.key))
+    guard !undo.isVersionMissing else {
+      return plan.problems.append("\(title): the history does not have its earlier version")
+    }
+    // The view keeps the last version that it could read.
+    if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
+      !last.isObserved, last.revision > view[key]?.modRevision ?? 0
+    {
+      return plan.problems.append(
+        "\(title): its stored value is unreadable; remove it with 'keelson delete', and undo that")
+    }
+    if let deletion = undo.repeatedDeletion, ![.job, .pod, .replicaSet].contains(key.kind) {
+      return plan.problems.append(
+        "\(title): \(reader.describe(deletion, as: "deleted it again")); to restore it, "
+          + "run 'keelson undo --revision \(deletion.revision)'")
+    }
+    var target = undo.target
+    if let last = target, let deletion = undo.deletion {
+      guard let restored = try restore(last, undo, deletion) else { return }
+      target = restored
+    } else if let updated = target {
+      target = withCurrentOwners(updated, undo)
+    }
+    let earlier = selection.versionBefore(key)
+    if target != nil, let earlier { try readiness.check(key, undo.live, against: earlier) }
+    switch (undo.live, target) {
+    case (nil, nil): return
+    case (let live?, let target?):
+      if key.kind == .persistentVolumeClaim, live.meta.annotations[VolumeRecovery.annotation] != nil
+      {
+        plan.recovering.append(
+          "/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")
+      }
+      if FieldChange.declared(from: live.json, to: target).isEmpty { return }
+    case (.some, nil): break
+    case (nil, .some):
+      let advice =
+        key.kind == .persistentVolumeClaim ? " (if a pod uses it, scale its workload to 0)" : ""
+      if view[key] != nil { plan.terminating.append(title + advice) }
+      let rollout = try UnfinishedRollout(of: key, at: selection.revisionBefore(key), reader)
+      writes += rollout.writes
+      if let problem = rollout.problem { plan.problems.append("\(title): \(problem)") }
+    }
+    plan.conflicts += undo.conflicts.map { "\(title): \($0)" }
+    writes.append(
+      PlannedWrite(key: key, live: undo.live, target: target, managedFields: undo.managedFields))
+  }
+
+  /// Returns the object to write instead of a deleted one, or nil if there is none.
+  private mutating func restore(
+    _ last: JSONObject, _ undo: ObjectUndo, _ deletion: HistoryIndex.Entry
+  )
+    throws -> JSONObject?
+  {
+    let title = reader.title(of: undo.key)
+    let restoration = try Restoration(of: last, at: undo.key, deletion: deletion, selection, reader)
+    guard let live = undo.live else {
+      plan.notes += restoration.notes.map { "\(title): \($0)" }
+      plan.problems += restoration.problems.map { "\(title): \($0)" }
+      if let volume = restoration.retainedVolume { reserve(volume, for: title) }
+      return restoration.object
+    }
+    guard var object = restoration.object else { return nil }
+    guard ![.job, .pod, .persistentVolumeClaim].contains(undo.key.kind) else {
+      plan.problems.append(
+        "\(title): a new object has its name; scale down any workload that "
+          + "uses or creates it, delete it, and then run "
+          + "'keelson undo --revision \(deletion.revision)'")
+      return nil
+    }
+    for field in ["clusterIP", "clusterIPs"] where undo.key.kind == .service {
+      object.edit("spec") { $0[field] = live.json["spec"]?[field] }
+    }
+    return object
+  }
+
+  /// A released volume names the UID of its deleted claim, which keeps the new one from binding.
+  private mutating func reserve(_ stored: StoredObject, for claim: String) {
+    let key = ObjectKey(.persistentVolume, name: stored.meta.name)
+    guard
+      ["get", "update"].allSatisfy({
+        reader.request.allows(AccessAttributes($0, key.kind, in: nil, name: key.name))
+      })
+    else {
+      return plan.problems.append(
+        "\(claim): it stays Pending until an administrator removes spec.claimRef.uid from the "
+          + "PersistentVolume \(key.name)")
+    }
+    var volume = CoreV1.PersistentVolume(stored)
+    volume.spec.claimRef?.json["uid"] = nil
+    reservations[key] = PlannedWrite(key: key, live: stored, target: volume.json)
+  }
+
+  /// Adds the owners that are restored after the object, and updates the references that the undo
+  /// adds. The garbage collector would delete an object whose owner has another UID by now.
+  private func withCurrentOwners(_ target: JSONObject, _ undo: ObjectUndo) -> JSONObject {
+    var object = AnyKind.Object(target)
+    let (wanted, present) = (
+      object.metadata.ownerReferences, Set(undo.live?.meta.owners.map(\.uid) ?? [])
+    )
+    var owners = wanted.filter { present.contains($0.uid) }
+    let added = wanted.filter { !present.contains($0.uid) } + undo.formerOwners
+    for owner in Restoration.existing(added, of: undo.key, in: view)
+    where !owners.contains(where: { $0.uid == owner.uid }) {
+      owners.append(owner)
+    }
+    if owners != wanted { object.metadata.ownerReferences = owners }
+    return object.json
+  }
+}

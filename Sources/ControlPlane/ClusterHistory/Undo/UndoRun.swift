@@ -1,0 +1,142 @@
+public import Base
+
+/// Decides what the client of an undo does next, after the user has approved the first plan.
+///
+///     plan --> write its steps --> request a plan --> ... --> wait until all is ready --> finish
+public struct UndoRun: Sendable {
+  public enum Event: Sendable {
+    case planned(UndoPlan)
+    case written
+    /// The last request has failed. The status is nil if there was no response.
+    case failed(status: Int?, message: String)
+  }
+
+  public enum Effect: Equatable, Sendable {
+    case write(UndoStep, userAgent: String)
+    case requestPlan(after: Duration, waitingFor: [String])
+    /// The undo has succeeded only if there are no failures.
+    case finish(failures: [String])
+  }
+
+  public struct Options: Sendable {
+    public var isForced = false
+    public var waitsUntilReady = true
+    /// How long to retry and to wait, after the last successful write.
+    public var timeout = Duration.seconds(120)
+
+    public init() {}
+  }
+
+  private struct Request: Hashable {
+    let path: String
+    let action: UndoStep.Action
+  }
+
+  public private(set) var hasWritten = false
+  private let approved: UndoPlan
+  private let options: Options
+  private var plan: UndoPlan
+  /// How often each request may still be sent. Nothing is written that the preview did not show,
+  /// and a write is not repeated if a webhook changes it.
+  private var allowed: [Request: Int] = [:]
+  /// The steps of the current plan that are left. The first one has been sent.
+  private var queue: ArraySlice<UndoStep> = []
+  /// The failures of the current plan's steps, and whether waiting can help with any of them.
+  private var failures: [String] = []
+  private var isTemporary = false
+  private var outdated: Set<String> = []
+  /// The number of plans that were requested since the last successful write.
+  private var attempts = 0
+  private var deadline: Instant
+
+  /// Admission can refuse a write until a controller has acted, such as on a new quota.
+  private static let attemptsMax = 6
+  private static let ownerUpdatesMax = 3
+
+  public init(approved: UndoPlan, options: Options, now: Instant) {
+    (self.approved, plan, self.options, deadline) = (
+      approved, approved, options, now + options.timeout
+    )
+    for step in approved.steps + approved.deferred {
+      allowed[Request(path: step.path, action: step.action), default: 0] += 1
+      // A controller can create the object first, such as the default service account.
+      if step.action == .create {
+        allowed[Request(path: step.path, action: .update)] = 1
+      }
+    }
+  }
+
+  /// The first event is the approved plan.
+  public mutating func handle(_ event: Event, now: Instant) -> Effect {
+    switch (event, queue.popFirst()) {
+    case (.planned(let next), _):
+      plan = next
+      return decide(now: now)
+    case (.written, let step?):
+      allowed[Request(path: step.path, action: step.action), default: 0] -= 1
+      (hasWritten, attempts, deadline) = (true, 0, now + options.timeout)
+    case (.failed(let status, let message), let step?):
+      failures.append("\(step.title): \(message)")
+      isTemporary = isTemporary || Self.isTemporary(status)
+      // Planning again at once keeps the order: pods must get the restored service account.
+      let isOutdated = status == 409 && outdated.insert(step.path).inserted
+      if isOutdated || status == nil || step.isPrerequisite, !queue.isEmpty {
+        failures.append("the objects after it; run the command again to continue")
+        queue = []
+      }
+    case (.failed(let status, let message), nil) where now >= deadline || !Self.isTemporary(status):
+      return finish(failures + ["the result could not be checked: \(message)"])
+    case (_, nil): break
+    }
+    return nextWrite()
+  }
+
+  private static func isTemporary(_ status: Int?) -> Bool {
+    status.map { $0 >= 500 || $0 == 409 || $0 == 429 } ?? true
+  }
+
+  private mutating func decide(now: Instant) -> Effect {
+    let steps = plan.steps.filter {
+      let extra = $0.changesOnlyOwners ? Self.ownerUpdatesMax : 0
+      return allowed[Request(path: $0.path, action: $0.action), default: 0] + extra > 0
+    }
+    guard steps.isEmpty else {
+      guard options.isForced || plan.conflicts.isEmpty else { return finish(plan.conflicts) }
+      if !failures.isEmpty, now >= deadline || !isTemporary && attempts >= Self.attemptsMax {
+        return finish(failures)
+      }
+      (queue, failures, isTemporary) = (steps[...], [], false)
+      return nextWrite()
+    }
+    failures = []
+    let changed = plan.steps.map { "\($0.title): a webhook or another client has changed it again" }
+    let waiting =
+      plan.deferred.map { "\($0.title): it is updated only after its claim is bound" }
+      + (options.waitsUntilReady ? plan.unready ?? [] : [])
+    let canImprove = plan.problems.allSatisfy { hasWritten && approved.problems.contains($0) }
+    guard changed.isEmpty, !waiting.isEmpty, canImprove, now < deadline else {
+      return finish(changed + waiting)
+    }
+    return requestPlan(waitingFor: waiting)
+  }
+
+  private mutating func nextWrite() -> Effect {
+    guard let step = queue.first else {
+      return requestPlan(waitingFor: isTemporary ? failures : [])
+    }
+    let isLast = queue.count == 1 && failures.isEmpty && plan.deferred.isEmpty
+    return .write(step, userAgent: plan.tag + (isLast ? "" : "+"))
+  }
+
+  private mutating func requestPlan(waitingFor reasons: [String]) -> Effect {
+    defer { attempts += 1 }
+    let delay: Duration = attempts == 0 ? .zero : .milliseconds(min(50 << min(attempts, 5), 1000))
+    return .requestPlan(after: delay, waitingFor: attempts < 3 ? [] : reasons)
+  }
+
+  private func finish(_ failures: [String]) -> Effect {
+    .finish(
+      failures: approved.problems + plan.problems.filter { !approved.problems.contains($0) }
+        + failures)
+  }
+}
