@@ -1,0 +1,33 @@
+import ClusterHistory
+import Foundation
+import Testing
+
+@Suite struct `An undo without --force` {
+  let count = ProcessInfo.processInfo.environment["KEELSON_UNDO_SEEDS"].flatMap { Int($0) } ?? 100
+
+  @Test func `erases no volume, and succeeds only if objects, data and ready pods return`() throws {
+    var outcomes: [String: Int] = [:]
+    for seed in 1...count {
+      let run = try UndoSimulation(seed: UInt64(seed))
+      #expect(
+        run.violations == [], "seed \(seed):\n\(run.trace.suffix(60).joined(separator: "\n"))")
+      for outcome in run.outcomes { outcomes[outcome, default: 0] += 1 }
+    }
+    print("\(count) histories: \(outcomes.sorted(by: <))")
+    // An undo that refused everything would break neither rule.
+    #expect(outcomes["success"] ?? 0 > count)
+    #expect(outcomes["conflict"] != nil && outcomes["failure"] != nil)
+  }
+
+  @Test(arguments: ["erased", "fewer ready pods"])
+  func `breaks a rule if it ignores conflicts or readiness`(violation: String) throws {
+    var options = UndoRun.Options()
+    if violation == "erased" { options.isForced = true } else { options.waitsUntilReady = false }
+    let isFound = try (1...200).contains { seed in
+      try UndoSimulation(seed: UInt64(seed), options: options).violations.contains {
+        $0.contains(violation)
+      }
+    }
+    #expect(isFound)
+  }
+}
