@@ -2,6 +2,7 @@
 
 import base64
 import json
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import lab
@@ -62,6 +63,15 @@ class Reading(Case):
         page = self.json("history", "cm/past", "--limit", "2")
         rest = self.json("history", "cm/past", "--until", str(page["next"]))
         self.assertEqual([each["action"] for each in page["items"] + rest["items"]], ["deleted", "updated", "created"])
+
+    def test_the_overview_hides_controllers_and_accepts_a_local_time(self):
+        self.assertNotIn("controller/", self.keelson("history"))
+        self.assertIn("controller/", self.keelson("history", "--no-controllers=false"))
+        earlier = datetime.now(timezone(timedelta(hours=9))) - timedelta(hours=2)
+        for flag, is_listed in ("--since", True), ("--until", False):
+            done = lab.run(lab.KEELSON, "history", f"ns/{self.namespace}", flag, f"{earlier:%F %R}",
+                           env=self.cluster.environment | {"TZ": "JST-9"})
+            self.assertEqual("created" in done.stdout, is_listed)
 
     def test_bad_input_is_explained(self):
         for arguments, message in {

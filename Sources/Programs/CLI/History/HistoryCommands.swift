@@ -11,7 +11,10 @@ extension Command {
     flags.declare("since", .text, help: "show changes after this point: \(HistoryQuery.pointHelp)")
     flags.declare("until", .text, help: "show changes up to this point")
     flags.declare("user", .text, help: "show only the changes by this user")
-    flags.declare("no-controllers", .boolean, help: "hide the changes by built-in controllers")
+    flags.declare(
+      "no-controllers", .boolean,
+      help:
+        "hide the changes by built-in controllers; the default for a table of all kinds and users")
     flags.declare("limit", .text, help: "maximum number of changes, up to 10000 (default 100)")
     flags.declare("diff", .boolean, help: "show every changed field; the default for KIND/NAME")
     flags.declare("purge", .boolean, help: "permanently erase the earlier versions of KIND/NAME")
@@ -28,7 +31,12 @@ extension Command {
           }
           return try await purge(query, values)
         }
-        if values.boolean("no-controllers") { query.parameters["controllers"] = "false" }
+        let isOverview =
+          values.operands.isEmpty
+          && !["user", "output", "no-controllers"].contains(where: values.isGiven)
+        if isOverview || values.boolean("no-controllers") {
+          query.parameters["controllers"] = "false"
+        }
         let showsFields = values.isGiven("diff") ? values.boolean("diff") : query.isOfOneObject
         try values.show(
           .changes(

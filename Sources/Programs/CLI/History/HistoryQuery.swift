@@ -6,6 +6,7 @@ import HTTP
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 import Transport
 
 /// A request to the history of an API server.
@@ -13,7 +14,21 @@ struct HistoryQuery: Sendable {
   let client: APIClient
   var parameters: [String: String] = [:]
 
-  static let pointHelp = "a duration before now (90m, 2d), an RFC 3339 time or a revision"
+  static let pointHelp = "a duration before now (90m, 2d), a time (20:30 or RFC 3339) or a revision"
+
+  /// Converts a local time, such as `20:30` or `2026-12-31 20:30`, because the server may have
+  /// another time zone. Returns any other point unchanged.
+  static func point(_ text: String) throws -> String {
+    let shape = String(
+      decoding: text.utf8.map { "0123456789".utf8.contains($0) ? UInt8(ascii: "0") : $0 },
+      as: UTF8.self)
+    guard ["0:00", "00:00", "00:00:00"].contains(shape.removingPrefix("0000-00-00 ") ?? shape)
+    else { return text }
+    guard let output = try Process.output(of: "/bin/date", ["-d", text, "+%s"]),
+      let seconds = output.text.removingSuffix("\n").flatMap({ Int64($0) })
+    else { throw BadFlag("\(text) is not a valid local time") }
+    return WallTime(milliseconds: seconds * 1000).rfc3339
+  }
 
   var isOfOneObject: Bool { parameters["name"] != nil }
 
@@ -45,7 +60,8 @@ extension HistoryQuery {
     for flag in flags + ["namespace"] where values.isGiven(flag) {
       // An unset shell variable must not widen an undo.
       guard let text = values.givenText(flag) else { throw BadFlag("--\(flag) must not be empty") }
-      parameters[flag] = text
+      parameters[flag] =
+        ["since", "until", "from", "to"].contains(flag) ? try Self.point(text) : text
     }
     parameters["resource"] = words.first.map(String.init)
     parameters["name"] = words.dropFirst().first.map(String.init)

@@ -19,7 +19,8 @@ struct PastListing {
     guard let point = values.givenText("at") else { throw BadFlag("--at must not be empty") }
     let (selector, subjects) = (try CommandKit.selector(values.text("selector")), try subjects())
     var query = HistoryQuery(
-      client: try values.historyClient(loop: loop), parameters: ["at": point])
+      client: try values.historyClient(loop: loop),
+      parameters: ["at": try HistoryQuery.point(point)])
     if !values.boolean("all-namespaces") {
       query.parameters["namespace"] =
         values.isGiven("namespace") ? values.text("namespace") : query.client.context.namespace
