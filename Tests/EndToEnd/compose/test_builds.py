@@ -34,6 +34,16 @@ class Builds(ProjectCase):
         self.compose("up", "-d")
         self.assertEqual(page("127.0.0.1:18082"), "version 2\n")
 
+    def test_a_built_tag_applies_when_its_service_is_not_selected(self):
+        self.write("compose.yaml", """
+            services:
+              web: {build: ., image: "acme/app:1"}
+              worker: {image: "acme/app:1", command: cat /built}
+            """)
+        self.write("Dockerfile", "FROM busybox\nCOPY Dockerfile /built\n")
+        self.compose("build")
+        self.assertIn("COPY Dockerfile", self.compose("run", "--rm", "worker").stdout)
+
     def test_an_images_health_check_delays_its_dependents(self):
         self.write("compose.yaml", """
             services:

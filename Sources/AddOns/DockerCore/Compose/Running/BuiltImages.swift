@@ -27,7 +27,11 @@ public struct BuiltImages: Sendable {
 
   /// Gives the built images to their services, and to others that name the same `image`.
   public func assign(to project: inout Project) {
-    let built = project.services.filter { $0.build != nil }
+    // The service that builds an image need not be among those that the command selects.
+    let unselected = (project.document["services"]?.members ?? [])
+      .filter { $0["build"] != nil && project.service(named: $0.name) == nil }
+      .compactMap { try? Service($0, in: project.document) }
+    let built = (project.services + unselected).filter { $0.build.flatMap { self[$0] } != nil }
     for (index, service) in project.services.enumerated() {
       let build = service.build ?? built.first { $0.image == service.image }?.build
       project.services[index].image = build.flatMap { self[$0] } ?? service.image
