@@ -245,7 +245,8 @@ class Projects(ProjectCase):
             done = self.compose("up", flag, check=False)
             self.assertEqual(done.returncode, 3, done.stderr)
             self.assertIn("| 2000", done.stdout)
-            self.assertEqual(objects("shop", "pods"), [])
+            self.assertNotIn("Running", [pod["status"]["phase"] for pod in objects("shop", "pods")])
+            self.assertIn("| 2000", self.compose("logs", "tests").stdout)
 
     def test_habits_from_docker_work_or_get_advice(self):
         self.write("compose.yaml", "services: {web: {image: nginx}}")

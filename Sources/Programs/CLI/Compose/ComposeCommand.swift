@@ -23,10 +23,10 @@ extension Command {
     flags.declare(
       "wait", .boolean, help: "exit when all services are healthy, and leave them running")
     flags.declare(
-      "abort-on-container-exit", .boolean, help: "remove all services when any container exits")
+      "abort-on-container-exit", .boolean, help: "stop all services when any container exits")
     flags.declare(
       "exit-code-from", .text,
-      help: "remove all services when this service exits, and return its exit code")
+      help: "stop all services when this service exits, and return its exit code")
     flags.declare(
       "dry-run", .boolean, help: "print the Kubernetes manifests without contacting a cluster")
     flags.declare(

@@ -133,8 +133,8 @@ extension ComposeRun {
     return limit
   }
 
-  /// Follows the logs until all containers have ended. An interrupt stops the services, and the
-  /// exit of a decisive service removes them. Both end the program.
+  /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
+  /// service, stops the services and ends the program.
   private func attach(
     to services: [String], untilExitOf decisive: [String], by access: ProjectClient
   ) async throws {
@@ -148,11 +148,7 @@ extension ComposeRun {
     let code = try await following.value
     guard following.isCancelled || !decisive.isEmpty else { return }
     complain("stopping")
-    if decisive.isEmpty {
-      try await access.stop(access.workloads(services))
-    } else {
-      try await access.down(services)
-    }
+    try await access.stop(access.workloads(services))
     Machine.exit(code.map { Int32(clamping: $0) } ?? Self.interruptedCode)
   }
 }
