@@ -22,7 +22,8 @@ extension UndoCluster {
       return key
     }
     let (key, fields): (ObjectKey, JSONValue)
-    switch random.below(12) {
+    let claims = view.objects(.persistentVolumeClaim).compactMap(\.objectKey)
+    switch random.below(13) {
     case _ where view[Self.namespace] == nil: (key, fields) = (Self.namespace, [:])
     case 0..<3 where !volumes.isEmpty:
       key = pick(volumes)
@@ -40,6 +41,9 @@ extension UndoCluster {
       (key, fields) = (
         self.key(.resourceQuota, "pods"), ["spec": ["hard": ["pods": pick(["1", "9", "9"])]]]
       )
+    case 12 where !claims.isEmpty:
+      key = pick(claims)
+      fields = ["metadata": ["annotations": ["keelson.dev/protected": pick(["true", .null])]]]
     case 7, 8:
       key = self.key(.deployment, "web")
       fields = workload(key, ["paused": pick([false, false, true])])

@@ -46,6 +46,15 @@ class Volumes(Case):
         self.delete("leaving", VOLUMES)
         self.assertIn("cannot be canceled", self.fails("undo", "pv/leaving", "--yes"))
 
+    def test_a_claim_whose_owner_is_gone_outlives_its_protection(self):
+        uid = self.create(manifest("ConfigMap", "owner"))["metadata"]["uid"]
+        owners = [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid}]
+        self.create(claim("orphan") | {"metadata": {"name": "orphan", "ownerReferences": owners}})
+        self.kubectl("annotate", "pvc/orphan", "keelson.dev/protected=true")
+        self.delete("owner", "configmaps")
+        self.keelson("undo", "pvc/orphan", "--yes")
+        self.assertNotIn("ownerReferences", self.get("orphan", CLAIMS)["metadata"])
+
     def test_a_scale_down_that_deletes_a_claim_is_a_conflict(self):
         self.create(workload("db", 0, "StatefulSet", {
             "volumeClaimTemplates": [claim("v")], "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}}))
@@ -123,7 +132,8 @@ class Operators(Case):
         self.kubectl("patch", f"caches.checks.test/{name}", "--type=merge", "-p", json.dumps(patch), *flags)
 
     def test_what_a_finalizer_deleted_returns(self):
-        uid = self.cache("a", metadata={"finalizers": ["checks.test/data"]})["metadata"]["uid"]
+        uid = self.cache("a", spec={"instances": 1},
+                         metadata={"finalizers": ["checks.test/data"]})["metadata"]["uid"]
         owned = claim("owned")
         owned["metadata"]["ownerReferences"] = [{"apiVersion": "checks.test/v1", "kind": "Cache", "name": "a", "uid": uid}]
         self.create(owned, claim("unowned"))
@@ -132,6 +142,8 @@ class Operators(Case):
         self.change("a", {"metadata": {"finalizers": None}}, *self.OPERATOR)
         self.keelson("undo", "cache/a", "--yes")
         self.assertEqual([each["metadata"]["name"] for each in self.get("", CLAIMS)["items"]], ["owned", "unowned"])
+        self.change("a", {"spec": {"instances": 3}})
+        self.assertIn("reducing spec.instances", self.fails("undo", "cache/a", "--yes"))
 
     def test_the_status_returns(self):
         self.cache("b")

@@ -21,7 +21,9 @@ struct ContentDigest {
     hasher.combine(DeclaredContent.of(object))
     hasher.combine(DeclaredContent.isFinished(object, in: collection))
     (self.text, content) = (text, hasher.finalize())
-    recordedStatus = RecordedStatus(of: object, in: collection).hashValue
+    var statusHasher = Hasher()
+    statusHasher.combine(RecordedStatus(of: object, in: collection))
+    recordedStatus = statusHasher.finalize()
   }
 
   /// Hashes a stored value without its managed fields, and without its status unless it has pods.

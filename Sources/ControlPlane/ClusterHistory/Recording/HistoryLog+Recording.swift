@@ -55,7 +55,7 @@ extension HistoryLog {
     let known = index.entry(of: change.key).flatMap { $0.operation == .remove ? nil : $0 }
     if known == nil,
       change.operation == .remove
-        || DeclaredContent.isManaged(value, in: collection) && !change.isCreationByUser
+        || DeclaredContent.isManaged(value, in: collection) && !change.isPodCreationByUser
     {
       if collection == DeclaredContent.pods { try recordDeletion(ofManagedPod: change, value) }
       return
@@ -78,9 +78,9 @@ extension HistoryLog {
               text: 0, DeclaredContent.object(in: try self.value(known)), in: collection)
           }
         if before.content == digest?.content {
-          guard known.operation.leavesActive, !change.isObserved,
+          guard known.operation.leavesActive,
             isByUndo || before.recordedStatus != digest?.recordedStatus
-          else { return index[digestOf: known] = change.isObserved ? nil : digest }
+          else { return index[digestOf: known] = digest }
           (change.isObserved, change.origin) = (true, HistoryRecord.statusOrigin.encoded)
         }
       }
@@ -104,9 +104,11 @@ extension HistoryLog {
 }
 
 extension HistoryRecord {
-  /// Whether a client created the object. It is recorded then, whichever owner it names.
-  fileprivate var isCreationByUser: Bool {
-    guard operation == .create else { return false }
+  /// Whether a client created a pod. It is recorded then, whichever owner it names.
+  fileprivate var isPodCreationByUser: Bool {
+    guard operation == .create, DeclaredContent.collection(of: key) == DeclaredContent.pods else {
+      return false
+    }
     let author = WriteOrigin(decoding: origin)
     return !author.apiUser.isEmpty || author.client == "keelson"
   }

@@ -8,8 +8,8 @@ struct RecordedStatus: Hashable {
   /// The number of ready pods. Unless all are ready, it is rounded down to a power of two, so that
   /// a large rollout makes few records.
   private(set) var readyCount: Int64 = 0
-  /// Whether the workload's controller has written a status.
-  private(set) var isKnown = true
+  /// Whether the workload's controller has seen this version.
+  private(set) var isCurrent = true
   private(set) var isRolledOut = false
   /// The revisions of a StatefulSet, or the phase and the conditions of a custom resource.
   private var values: Set<JSONValue> = []
@@ -20,7 +20,7 @@ struct RecordedStatus: Hashable {
       let pods = WorkloadStatus(object)
       readyCount =
         pods.ready >= pods.desired ? pods.desired : 1 << (63 - pods.ready.leadingZeroBitCount)
-      (isKnown, isRolledOut) = (pods.isKnown, pods.isRolledOut)
+      (isCurrent, isRolledOut) = (pods.isCurrent, pods.isRolledOut)
       values = [[status["currentRevision"] ?? .null, status["updateRevision"] ?? .null]]
     } else if collection.contains(".") {
       // Counters and times would make a record for every heartbeat of an operator.
@@ -43,7 +43,6 @@ struct WorkloadStatus {
 
   let desired: Int64
   let ready: Int64
-  let isKnown: Bool
   /// Whether the status is that of the current generation.
   let isCurrent: Bool
   /// Whether no pod has an earlier template.
@@ -56,7 +55,7 @@ struct WorkloadStatus {
       let status = CoreV1.Pod(object).status
       desired = status.phase == "Succeeded" ? 0 : 1
       ready = status.conditions.isTrue("Ready") ? 1 : 0
-      (isKnown, isCurrent, isRolledOut) = (true, true, true)
+      (isCurrent, isRolledOut) = (true, true)
       return
     case "DaemonSet":
       (desired, ready) = (count("desiredNumberScheduled"), count("numberReady"))
@@ -65,7 +64,6 @@ struct WorkloadStatus {
       (desired, ready) = (max(0, object["spec"]?["replicas"]?.int64 ?? 1), count("readyReplicas"))
       isRolledOut = count("updatedReplicas") == count("replicas")
     }
-    isKnown = count("observedGeneration") > 0
     isCurrent = count("observedGeneration") >= AnyKind.Object(object).metadata.generation
   }
 }

@@ -27,7 +27,7 @@ public struct UndoPlan: Equatable, Sendable {
   var recovering: [String] = []
   /// The predicted effects, if the request has `forecast=true`.
   var forecast = JSONValue.null
-  /// Whether the forecast has a problem for a workload that was ready.
+  /// Whether the forecast has a refused write, or a problem for a workload that was ready.
   public internal(set) var predictsFailure = false
 
   /// The parameters with which a request gets the next plan of the same undo.

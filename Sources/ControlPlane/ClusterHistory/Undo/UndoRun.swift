@@ -100,6 +100,13 @@ public struct UndoRun: Sendable {
       let extra = $0.changesOnlyOwners ? Self.ownerUpdatesMax : 0
       return allowed[Request(path: $0.path, action: $0.action), default: 0] + extra > 0
     }
+    let missing = plan.steps.first {
+      $0.action == .create && $0.isPrerequisite
+        && allowed[Request(path: $0.path, action: .create)] == nil
+    }
+    if let missing {
+      return finish(["\(missing.title): it was deleted after the preview; run the command again"])
+    }
     guard steps.isEmpty else {
       guard options.isForced || plan.conflicts.isEmpty else { return finish(plan.conflicts) }
       if !failures.isEmpty, now >= deadline || !isTemporary && attempts >= Self.attemptsMax {

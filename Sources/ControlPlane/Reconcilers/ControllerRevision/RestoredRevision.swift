@@ -4,7 +4,7 @@ import Objects
 
 /// The revision that the pods below a partition had when their StatefulSet was deleted.
 ///
-/// A StatefulSet that is created again has no status, so it would start them with its newest template.
+/// A new StatefulSet has no status, so it would start them with its newest template.
 public enum RestoredRevision {
   /// The annotation of the revision that counts as current until the status names one.
   static let annotation = "keelson.dev/initial-revision"

@@ -29,12 +29,14 @@ struct DataLossCheck {
       for owner in object.meta.owners { futureDependents[owner.uid, default: []].append(object) }
     }
     for write in writes {
-      guard let live = write.live else { continue }
       let loss: String? =
-        switch (write.target, write.key.kind) {
-        case (nil, _): lossByDeletion(of: live, at: write.key)
-        case (let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
-        case (let target?, .statefulSet): lossByScaling(to: AppsV1.StatefulSet(target))
+        switch (write.live, write.target, write.key.kind) {
+        case (let live?, nil, _): lossByDeletion(of: live, at: write.key)
+        case (let live?, let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
+        case (let live, let target?, .statefulSet):
+          lossByScaling(live, to: AppsV1.StatefulSet(target))
+        case (let live?, let target?, let kind) where kind.isCustom:
+          lossByOperator(of: live, to: target)
         default: nil
         }
       if let loss { conflicts.append("\(reader.title(of: write.key)): \(loss)") }
@@ -97,16 +99,36 @@ struct DataLossCheck {
     return nil
   }
 
-  private func lossByScaling(to set: AppsV1.StatefulSet) -> String? {
+  /// An operator can delete claims when a count is lowered or an element is removed.
+  private func lossByOperator(of live: StoredObject, to target: JSONObject) -> String? {
+    let reduced = FieldChange.declared(from: live.json, to: target).first {
+      $0.path.hasPrefix(bytes: "spec.")
+        && ($0.new?.int64 ?? 0 < $0.old?.int64 ?? 0
+          || $0.new?.array?.count ?? 0 < $0.old?.array?.count ?? 0)
+    }
+    guard let reduced, let claim = objects(deletedWith: live).first(where: Self.hasData) else {
+      return nil
+    }
+    return "reducing \(reduced.path) could make its operator delete \(name(of: claim))"
+  }
+
+  private func lossByScaling(_ live: StoredObject?, to set: AppsV1.StatefulSet) -> String? {
     guard set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled == "Delete" else { return nil }
     let stems = Set(
       set.spec.volumeClaimTemplates.map { "\($0.metadata.name)-\(set.metadata.name)" })
-    let start = max(0, set.spec.ordinals?.start ?? 0)
+    func has(_ ordinal: Int64, _ set: AppsV1.StatefulSet) -> Bool {
+      let start = max(0, set.spec.ordinals?.start ?? 0)
+      return ordinal >= start && ordinal - start < set.spec.replicas ?? 1
+    }
     let surplus = view.objects(.persistentVolumeClaim, in: set.metadata.namespace).first { claim in
       guard let (stem, digits) = claim.meta.name.split(atLast: "-"), let ordinal = Int64(digits),
         stems.contains(String(stem)), !claim.meta.isBeingDeleted
       else { return false }
-      return ordinal < start || ordinal - start >= set.spec.replicas ?? 1
+      // A claim is deleted only together with its pod.
+      let pod = ObjectKey(
+        .pod, namespace: claim.meta.namespace, name: "\(set.metadata.name)-\(ordinal)")
+      return !has(ordinal, set)
+        && (view[pod] != nil || live.map { has(ordinal, .init($0)) } == true)
     }
     return surplus.map { "scaling it down deletes \(name(of: $0)), because of whenScaled: Delete" }
   }

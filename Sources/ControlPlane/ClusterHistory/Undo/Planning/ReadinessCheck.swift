@@ -3,6 +3,7 @@ import Base
 import JSON
 import Objects
 import ReconcilerKit
+import Registry
 
 /// Compares workloads and claims with their state before the selected changes.
 struct ReadinessCheck {
@@ -11,20 +12,30 @@ struct ReadinessCheck {
   private(set) var problems: [String] = []
   /// The workloads that had ready pods.
   private(set) var workloads: Set<ObjectKey> = []
+  private let selection: UndoSelection
   private let reader: HistoryReader
 
-  init(_ reader: HistoryReader) { self.reader = reader }
+  init(_ selection: UndoSelection, _ reader: HistoryReader) {
+    (self.selection, self.reader) = (selection, reader)
+  }
 
-  mutating func check(_ key: ObjectKey, _ live: StoredObject?, against earlier: HistoryIndex.Entry)
-    throws
-  {
+  mutating func check(_ key: ObjectKey, _ live: StoredObject?) throws {
     let collection = Bytes(key.kind.folder)
-    if key.kind == .persistentVolumeClaim, let live { checkClaim(live, at: key) }
-    guard WorkloadStatus.collections.contains(collection) else { return }
-    let before = RecordedStatus(of: try reader.stored(earlier), in: collection)
-    // Earlier releases did not record readiness.
-    let count = before.isKnown ? before.readyCount : .max
-    guard count > 0 else { return }
+    guard key.kind == .persistentVolumeClaim || WorkloadStatus.collections.contains(collection)
+    else { return }
+    let earlier = try selection.versionsBefore(key).map(reader.stored)
+    if key.kind == .persistentVolumeClaim {
+      let wasBound = earlier.contains {
+        ObjectMeta(of: $0).annotations[Restoration.boundAnnotation] != nil
+      }
+      if wasBound, let live { checkClaim(live, at: key) }
+      return
+    }
+    let states = earlier.map { RecordedStatus(of: $0, in: collection) }
+    // Earlier releases did not record the status after a change.
+    guard let before = states.last,
+      let count = states.map({ $0.isCurrent ? $0.readyCount : .max }).max(), count > 0
+    else { return }
     workloads.insert(key)
     guard let object = live?.json else { return }
     let now = WorkloadStatus(object)
@@ -51,12 +62,24 @@ struct ReadinessCheck {
     guard claim.status.phase != "Bound",
       !claim.spec.volumeName.isEmpty || live.meta.annotations[VolumeRecovery.annotation] != nil
     else { return }
+    let volumeKey = ObjectKey(.persistentVolume, name: claim.spec.volumeName)
+    let holder = reader.request.view[volumeKey].map {
+      CoreV1.PersistentVolume($0).spec.claimRef?.uid ?? ""
+    }
+    guard
+      volumeKey.name.isEmpty || ["", live.meta.uid].contains(holder)
+        || selection.firstEntries[volumeKey] != nil
+    else {
+      return problems.append(
+        "\(reader.title(of: key)): its volume \(volumeKey.name) is not available")
+    }
     let messages = reader.request.view.events(about: key.name, in: key.namespace).map(\.json)
       .filter { $0["involvedObject"]?["uid"]?.string == live.meta.uid && $0["type"] == "Warning" }
       .compactMap { $0["message"]?.string }
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
-      return report(key, "it is not bound to its volume", cause: messages.last)
+      let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))
+      return report(key, "it is not bound to its volume", cause: mayRead ? messages.last : nil)
     }
     problems.append("\(reader.title(of: key)): \(loss)")
   }

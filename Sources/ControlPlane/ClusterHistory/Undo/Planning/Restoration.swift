@@ -23,8 +23,9 @@ struct Restoration {
   private static let regeneratedKinds: Set<Kind> = [.job, .pod, .replicaSet, .resourceClaim]
   private static let jobUIDLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"]
   private static let selectedNode = "volume.kubernetes.io/selected-node"
+  static let boundAnnotation = "pv.kubernetes.io/bind-completed"
   private static let bindingAnnotations = [
-    "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
+    boundAnnotation, "pv.kubernetes.io/bound-by-controller",
   ]
 
   init(
@@ -33,12 +34,8 @@ struct Restoration {
   ) throws {
     (self.key, self.reader, self.selection, self.deletion) = (key, reader, selection, deletion)
     let meta = ObjectMeta(of: last)
-    if let owner = meta.controller, Self.regeneratedKinds.contains(key.kind),
-      owner.apiVersion != "v1" || ["Node", "Pod", "ReplicationController"].contains(owner.kind)
-    {
-      return
-    }
-    if meta.isEphemeralClaim {
+    if Self.isRegenerated(key.kind, meta) { return }
+    if key.kind == .persistentVolumeClaim, meta.isEphemeralClaim {
       notes.append("it belonged to one pod, so it is not restored")
       return
     }
@@ -57,6 +54,13 @@ struct Restoration {
       restored.metadata.ownerReferences, of: key, in: view)
     object = try adjusted(restored.json)
     if key.kind.isCustom { try restoreStatus() }
+  }
+
+  /// Whether a controller replaces the object. Nothing does for an owner such as a ConfigMap.
+  static func isRegenerated(_ kind: Kind, _ meta: ObjectMeta) -> Bool {
+    guard let owner = meta.controller, regeneratedKinds.contains(kind) else { return false }
+    return owner.apiVersion != "v1"
+      || ["Node", "Pod", "ReplicationController"].contains(owner.kind)
   }
 
   /// Without its status, an operator can take finished work for new.
@@ -187,7 +191,7 @@ struct Restoration {
   private mutating func claim(_ json: JSONObject) throws -> JSONObject {
     var claim = CoreV1.PersistentVolumeClaim(json)
     let name = claim.spec.volumeName
-    guard claim.metadata.annotations[Self.bindingAnnotations[0]] != nil else { return json }
+    guard claim.metadata.annotations[Self.boundAnnotation] != nil else { return json }
     for annotation in Self.bindingAnnotations + [VolumeRecovery.annotation] {
       claim.metadata.annotations[annotation] = nil
     }

@@ -18,8 +18,9 @@ struct UndoPlanner {
   private var readiness: ReadinessCheck
 
   init(_ reader: HistoryReader) throws {
-    (self.reader, readiness) = (reader, ReadinessCheck(reader))
+    self.reader = reader
     selection = try UndoSelection(reader)
+    readiness = ReadinessCheck(selection, reader)
     plan = UndoPlan(id: selection.tag.id, tag: selection.tag.text, until: selection.until)
     (plan.notes, plan.problems) = (selection.notes, selection.problems)
     plan.terminating = selection.remainingDependents.map(reader.title)
@@ -41,8 +42,10 @@ struct UndoPlanner {
       let forecast = reader.forecast(of: writes)
     else { return }
     plan.forecast = forecast.effects
-    plan.predictsFailure = !readiness.workloads.isDisjoint(
-      with: forecast.problems.compactMap(\.key))
+    plan.predictsFailure =
+      forecast.changes.count < writes.count
+      || !readiness.workloads.isDisjoint(
+        with: forecast.problems.compactMap(\.key))
   }
 
   private var view: ClusterView { reader.request.view }
@@ -56,6 +59,10 @@ struct UndoPlanner {
 
   private mutating func add(_ undo: ObjectUndo) throws {
     let (key, title) = (undo.key, reader.title(of: undo.key))
+    if key.kind == .pod, let live = undo.live, Restoration.isRegenerated(.pod, live.meta) {
+      if key == reader.named { plan.problems.append("\(title): a controller manages it") }
+      return
+    }
     guard !undo.isVersionMissing else {
       return plan.problems.append("\(title): the history does not have its earlier version")
     }
@@ -66,7 +73,7 @@ struct UndoPlanner {
       return plan.problems.append(
         "\(title): its stored value is unreadable; remove it with 'keelson delete', and undo that")
     }
-    if let deletion = undo.repeatedDeletion, ![.job, .pod, .replicaSet].contains(key.kind) {
+    if let deletion = undo.repeatedDeletion, ![.job, .replicaSet].contains(key.kind) {
       return plan.problems.append(
         "\(title): \(reader.describe(deletion, as: "deleted it again")); to restore it, "
           + "run 'keelson undo --revision \(deletion.revision)'")
@@ -78,8 +85,7 @@ struct UndoPlanner {
     } else if let updated = target {
       target = withCurrentOwners(updated, undo)
     }
-    let earlier = selection.versionBefore(key)
-    if target != nil, let earlier { try readiness.check(key, undo.live, against: earlier) }
+    if target != nil { try readiness.check(key, undo.live) }
     switch (undo.live, target) {
     case (nil, nil): return
     case (let live?, let target?):
@@ -152,9 +158,13 @@ struct UndoPlanner {
   /// adds. The garbage collector would delete an object whose owner has another UID by now.
   private func withCurrentOwners(_ target: JSONObject, _ undo: ObjectUndo) -> JSONObject {
     var object = AnyKind.Object(target)
-    let (wanted, present) = (
-      object.metadata.ownerReferences, Set(undo.live?.meta.owners.map(\.uid) ?? [])
-    )
+    let wanted = object.metadata.ownerReferences
+    var present = Set(undo.live?.meta.owners.map(\.uid) ?? [])
+    // Only its protection has kept an object whose owner is gone.
+    let protection = DeletionProtection.annotation
+    if object.metadata.annotations[protection] != undo.live?.meta.annotations[protection] {
+      present = present.filter { view.object(uid: $0)?.meta.isBeingDeleted == false }
+    }
     var owners = wanted.filter { present.contains($0.uid) }
     let added = wanted.filter { !present.contains($0.uid) } + undo.formerOwners
     for owner in Restoration.existing(added, of: undo.key, in: view)

@@ -13,6 +13,7 @@ struct UndoSelection {
   /// The selected entries by their position in the index.
   private var entries: [Int32: Entry] = [:]
   private(set) var firstEntries: [ObjectKey: Entry] = [:]
+  private var firstRevision = Int64.max
   private var deletedUIDs: Set<String> = []
   private(set) var tag: UndoTag
   /// Later changes are not selected, so that the undo does not select its own writes.
@@ -63,8 +64,10 @@ struct UndoSelection {
     return (deletions.min() ?? first) - 1
   }
 
-  func versionBefore(_ key: ObjectKey) -> Entry? {
-    reader.entry(of: key, at: revisionBefore(key)).flatMap { $0.operation.leavesActive ? $0 : nil }
+  /// Returns the versions of an object before all selected changes, and before its own.
+  func versionsBefore(_ key: ObjectKey) -> [Entry] {
+    [firstRevision - 1, revisionBefore(key)].compactMap { reader.entry(of: key, at: $0) }.filter(
+      \.operation.leavesActive)
   }
 
   /// The objects that the garbage collector has yet to delete because of a selected deletion.
@@ -228,36 +231,35 @@ struct UndoSelection {
     guard reader.isUndoable(entry) else { return }
     if reader.mayRead(entry), let key = reader.key(of: entry) {
       if entry.position < firstEntries[key]?.position ?? .max { firstEntries[key] = entry }
+      firstRevision = min(firstRevision, entry.revision)
       return entries[entry.position] = entry
     }
     let note = "objects that you are not allowed to list are left out"
     if !notes.contains(note) { notes.append(note) }
   }
 
-  /// Selects the deletions that followed from that of a namespace, a definition or an owner, whoever
-  /// made them, and from scaling a StatefulSet down.
+  /// Selects the deletions that followed from that of a namespace, a definition or an owner,
+  /// whoever made them, and from scaling a StatefulSet down.
   private mutating func selectConsequences() throws {
     let deletions = entries.values.filter {
       !$0.operation.leavesActive || reader.key(of: $0)?.kind == .statefulSet
     }
     guard let first = deletions.map(\.revision).min() else { return }
-    let scopes = Set(deletions.compactMap { reader.key(of: $0)?.scope })
-    // The writes with which operators have finished the deletion of selected objects.
-    var finalizations: [Entry] = []
+    let collector = WriteOrigin.client(ofController: "garbage-collector")
+    // By operator and namespace: the last write to a selected object that is being deleted.
+    var finalizations: [[Bytes]: Int64] = [:]
+    // After this time, only the garbage collector's deletions are read to find their owners.
+    var cleanupEnd = Int64.min
     for entry in index.entries(after: first - 1, through: reader.request.revision)
     where !entry.operation.leavesActive && reader.isUndoable(entry) {
       guard let key = reader.key(of: entry) else { continue }
-      finalizations.removeAll { $0.revision < entry.revision }
+      let origin = index.origin(of: entry)
       if key.containers.contains(where: { selectedDeletion(of: $0, at: entry.revision) != nil })
-        || finalizations.contains(where: {
-          index.origin(of: $0) == index.origin(of: entry)
-            && reader.key(of: $0)?.namespace == key.namespace
-        })
+        || finalizations[[origin.user, Bytes(key.namespace)]] ?? 0 > entry.revision
       {
         select(entry)
       }
-      guard
-        contains(entry) || key.namespace.isEmpty || !scopes.isDisjoint(with: ["", key.namespace]),
+      guard contains(entry) || origin.client == collector || entry.time.milliseconds <= cleanupEnd,
         let previous = reader.replaced(by: entry)
       else { continue }
       let meta = ObjectMeta(of: try reader.stored(previous))
@@ -267,11 +269,15 @@ struct UndoSelection {
       }
       guard contains(entry) else { continue }
       deletedUIDs.insert(meta.uid)
-      guard key.kind.isCustom else { continue }
       let later = index.versions(from: index.entry(of: index.key(of: entry))).prefix {
         $0.revision > entry.revision
       }
-      finalizations += later.reversed().prefix { !$0.operation.leavesActive }.filter(isByOperator)
+      for write in [entry] + later.reversed().prefix(while: { !$0.operation.leavesActive }) {
+        cleanupEnd = max(cleanupEnd, write.time.milliseconds + Self.commandMilliseconds)
+        guard key.kind.isCustom, isByOperator(write) else { continue }
+        let author = [index.origin(of: write).user, Bytes(key.namespace)]
+        finalizations[author] = max(finalizations[author] ?? 0, write.revision)
+      }
     }
   }
 
