@@ -19,6 +19,10 @@ import Testing
     #expect(outcomes["conflict"] != nil && outcomes["failure"] != nil)
   }
 
+  @Test func `does not succeed while a scale-down can still delete a claim`() throws {
+    #expect(try UndoSimulation(seed: 647).violations == [])
+  }
+
   @Test(arguments: ["erased", "fewer ready pods"])
   func `breaks a rule if it ignores conflicts or readiness`(violation: String) throws {
     var options = UndoRun.Options()

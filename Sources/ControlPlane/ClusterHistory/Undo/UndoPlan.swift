@@ -2,7 +2,7 @@ import Base
 public import JSON
 import Objects
 
-/// What is still needed to revert the selected changes: the response of the route `undo`.
+/// The remaining writes and checks of an undo, as the route `undo` returns them.
 ///
 /// Like a reconciler's plan, it follows from the current state. The client sends the writes and
 /// asks again until none are left, so an interrupted undo continues where it stopped.

@@ -7,7 +7,7 @@ import Registry
 
 /// Compares workloads and claims with their state before the selected changes.
 struct ReadinessCheck {
-  /// What may still become ready, and what will not.
+  /// Messages about objects that may still become ready, and about those that cannot.
   private(set) var unready: [String] = []
   private(set) var problems: [String] = []
   /// The workloads that had ready pods.
@@ -31,6 +31,7 @@ struct ReadinessCheck {
       if wasBound, let live { checkClaim(live, at: key) }
       return
     }
+    if key.kind == .statefulSet { checkClaims(ofStatefulSet: key) }
     let states = earlier.map { RecordedStatus(of: $0, in: collection) }
     // Earlier releases did not record the status after a change.
     guard let before = states.last,
@@ -55,6 +56,19 @@ struct ReadinessCheck {
     return !AppsV1.Deployment(object).spec.paused && strategy.type != "OnDelete"
       && strategy.rollingUpdate?.partition ?? 0 == 0
       && ObjectMeta(of: object).annotations[SteeringOrder.annotation] == nil
+  }
+
+  /// A scale-down makes a pod the owner of its claims. Until the controller has reverted that, the
+  /// garbage collector can still delete them.
+  private mutating func checkClaims(ofStatefulSet key: ObjectKey) {
+    let isPending = reader.request.view.objects(.persistentVolumeClaim, in: key.namespace).contains
+    { claim in
+      !claim.meta.isEphemeralClaim && !DeletionProtection.isProtected(claim)
+        && claim.meta.owners.contains {
+          $0.kind == "Pod" && $0.name.split(atLast: "-")?.0 == key.name[...]
+        }
+    }
+    if isPending { report(key, "a scale-down can still delete one of its claims", cause: nil) }
   }
 
   private mutating func checkClaim(_ live: StoredObject, at key: ObjectKey) {

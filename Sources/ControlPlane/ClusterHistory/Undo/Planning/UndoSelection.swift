@@ -288,10 +288,13 @@ struct UndoSelection {
       return false
     }
     let key = ObjectKey(.statefulSet, namespace: namespace, name: String(name))
-    let removal = try index.versions(from: reader.entry(of: key, at: revision)).first { entry in
-      let spec = try reader.replaced(by: entry).map(reader.stored)?["spec"]
+    func hasOrdinal(_ version: Entry?) throws -> Bool {
+      let spec = try version.map(reader.stored)?["spec"]
       let start = max(0, spec?["ordinals"]?["start"]?.int64 ?? 0)
       return ordinal >= start && Int64(ordinal) - start < spec?["replicas"]?.int64 ?? 0
+    }
+    let removal = try index.versions(from: reader.entry(of: key, at: revision)).first {
+      try !hasOrdinal($0) && hasOrdinal(reader.replaced(by: $0))
     }
     return removal.map(contains) ?? false
   }
