@@ -91,7 +91,8 @@ class Supervisor(TwoHosts):
         table["processes"].append({"name": "counter", "arguments": ["/bin/sh", "-c", script]})
         current, rotated = self.node.disk / "logs/counter.log", self.node.disk / "logs/counter.log.1"
         self.node.run(f"cd {DIRECTORY}/run; cat > new; mv new processes.json", input=json.dumps(table))
-        lab.until(rotated.exists, self.node.logs, 120)
+        # The program is paused during the rotation, and only a supervisor resumes it.
+        lab.until(lambda: rotated.exists() and not (self.node.disk / "run/counter.paused").exists(), self.node.logs, 120)
         self.node.run(f"kill -KILL {self.node.pid_of('supervise')}")
         size = current.stat().st_size
         lab.until(lambda: current.stat().st_size != size, "more lines")
