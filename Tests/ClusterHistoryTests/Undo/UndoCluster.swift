@@ -104,13 +104,30 @@ struct UndoCluster {
     used.formUnion(
       view.objects(.persistentVolumeClaim).map { CoreV1.PersistentVolumeClaim($0).spec.volumeName })
     switch component {
-    case 0: copy.settle()
+    case 0: runControllers()
     case 1: runNode()
     case 2: runProvisioner()
     case 3: runOperator()
     default:
       for key in [Self.namespace, key(.configMap, "settings")] where hasTool && view[key] == nil {
         patch(key, [:], as: "system:serviceaccount:tools:sync")
+      }
+    }
+  }
+
+  /// A `ClusterCopy` leaves out the status that a controller writes after a refused step.
+  private mutating func runControllers() {
+    copy.settle()
+    for set in view.objects(.statefulSet)
+    where copy.rejections.keys.contains(where: { $0.key == .key(set.key) }) {
+      var context = PlanContext(now: copy.now, random: PRNG(seed: 1))
+      let plan = StatefulSetReconciler().explain(
+        .failed("refused"), of: .key(set.key), in: view, context: &context)
+      for step in plan.steps where step.event == nil {
+        guard
+          let transaction = try? copy.registry.transaction(for: step, in: view, context: &context)
+        else { continue }
+        copy.commit(transaction, by: "statefulset")
       }
     }
   }
