@@ -170,6 +170,14 @@ class Writes(Case):
         self.kubectl("apply", "--server-side", "-f-", input=listed(manifest("ConfigMap", "applied", data={"a": "2"})))
         self.assertEqual(self.data("applied"), {"a": "2"})
 
+    def test_the_template_generation_of_a_daemon_set_is_not_reverted(self):
+        made = workload("agent", kind="DaemonSet")
+        del made["spec"]["replicas"]
+        self.create(made)
+        self.kubectl("rollout", "status", "ds/agent")
+        self.kubectl("set", "image", "ds/agent", "main=absent")
+        self.assertNotIn("generation", self.keelson("undo", "ds/agent", "--yes"))
+
     def test_a_pod_that_names_a_controller_is_recorded_and_restored(self):
         uid = self.create(manifest("ConfigMap", "owner"))["metadata"]["uid"]
         pod = lab.pod("owned", "true", nodeSelector={"absent": "true"})

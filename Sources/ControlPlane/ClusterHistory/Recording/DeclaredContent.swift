@@ -25,7 +25,7 @@ enum DeclaredContent {
     "control-plane.alpha.kubernetes.io/leader", "deployment.kubernetes.io/desired-replicas",
     "deployment.kubernetes.io/max-replicas", "deployment.kubernetes.io/revision",
     "deployment.kubernetes.io/revision-history", "keelson.dev/reservable-storage",
-    "keelson.dev/scheduling-verdicts",
+    "keelson.dev/scheduling-verdicts", "deprecated.daemonset.template.generation",
   ]
 
   /// Returns the part of a key after `/registry/`: a plural, or the group of a custom kind.
