@@ -185,6 +185,15 @@ class Volumes(Case):
         self.wait_log("scaled-0", "lines: 2")
         self.assertNotIn("ownerReferences", self.get("v-scaled-0", CLAIMS)["metadata"])
 
+    def test_a_set_does_not_return_before_a_claim_that_was_deleted_separately(self):
+        self.stateful_set("apart")
+        self.kubectl("delete", "sts/apart")
+        self.kubectl("delete", "pvc/v-apart-0")
+        self.assertIn("first run 'keelson undo pvc/v-apart-0", self.fails("undo", "sts/apart", "--yes"))
+        for name in "pvc/v-apart-0", "sts/apart":
+            self.keelson("undo", name, "--yes")
+        self.wait_log("apart-0", "lines: 2")
+
     def test_the_advice_for_a_claim_that_was_created_again_works(self):
         self.stateful_set("again")
         self.kubectl("exec", "again-0", "--", "sh", "-c", "echo x >> /v/lines")

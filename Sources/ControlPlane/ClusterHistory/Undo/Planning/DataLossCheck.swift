@@ -34,7 +34,7 @@ struct DataLossCheck {
         case (let live?, nil, _): lossByDeletion(of: live, at: write.key)
         case (let live?, let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
         case (let live, let target?, .statefulSet):
-          lossByScaling(live, to: AppsV1.StatefulSet(target))
+          lossByScaling(live, to: .init(target)) ?? missingClaim(of: .init(target), at: write.key)
         case (let live?, let target?, let kind) where kind.isCustom:
           lossByOperator(of: live, to: target)
         default: nil
@@ -131,6 +131,24 @@ struct DataLossCheck {
         && (view[pod] != nil || live.map { has(ordinal, .init($0)) } == true)
     }
     return surplus.map { "scaling it down deletes \(name(of: $0)), because of whenScaled: Delete" }
+  }
+
+  /// An empty claim would take the name of one that was deleted separately.
+  private func missingClaim(of set: AppsV1.StatefulSet, at key: ObjectKey) -> String? {
+    let start = Int64(Int32(clamping: set.spec.ordinals?.start ?? 0))
+    for template in set.spec.volumeClaimTemplates {
+      for offset in 0..<Int64(UInt32(clamping: set.spec.replicas ?? 1)) {
+        let name = "\(template.metadata.name)-\(key.name)-\(start + offset)"
+        let claim = ObjectKey(.persistentVolumeClaim, namespace: key.namespace, name: name)
+        guard let last = reader.entry(of: claim, at: reader.request.revision) else { break }
+        guard !last.operation.leavesActive, !created.contains(claim),
+          last.revision > selection.revisionBefore(key)
+        else { continue }
+        return
+          "it would get an empty volume; first run 'keelson undo pvc/\(name) -n \(key.namespace)'"
+      }
+    }
+    return nil
   }
 
   private static func hasData(_ object: StoredObject) -> Bool {
