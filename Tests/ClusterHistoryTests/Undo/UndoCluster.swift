@@ -118,16 +118,19 @@ struct UndoCluster {
   /// A `ClusterCopy` leaves out the status that a controller writes after a refused step.
   private mutating func runControllers() {
     copy.settle()
-    for set in view.objects(.statefulSet)
+    for set in view.objects(.statefulSet) + view.objects(.replicaSet)
     where copy.rejections.keys.contains(where: { $0.key == .key(set.key) }) {
       var context = PlanContext(now: copy.now, random: PRNG(seed: 1))
-      let plan = StatefulSetReconciler().explain(
+      let controller: any Reconciler =
+        set.objectKey?.kind == .statefulSet ? StatefulSetReconciler() : ReplicaSetReconciler()
+      let plan = controller.explain(
         .failed("refused"), of: .key(set.key), in: view, context: &context)
-      for step in plan.steps where step.event == nil {
+      for var step in plan.steps {
+        step.event = nil
         guard
           let transaction = try? copy.registry.transaction(for: step, in: view, context: &context)
         else { continue }
-        copy.commit(transaction, by: "statefulset")
+        copy.commit(transaction, by: controller.name)
       }
     }
   }
