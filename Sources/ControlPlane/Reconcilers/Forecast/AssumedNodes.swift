@@ -43,7 +43,7 @@ struct AssumedNodes {
     else { return nil }
     if object.meta.isBeingDeleted { return .delete(object, DeleteOptions(graceSeconds: 0)) }
     guard facts.phase == .pending, initial.object(uid: object.meta.uid)?.pod?.node.isEmpty != false,
-      check.obstacle(for: object, in: view) == nil
+      check.problem(for: object, in: view) == nil
     else { return nil }
     addressCount += 1
     let address = "\(IPv4Address(bits: 0x0A00_0000 + addressCount))"

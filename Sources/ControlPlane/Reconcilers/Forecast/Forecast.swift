@@ -134,8 +134,8 @@ public struct Forecast: Sendable {
       for kind in [Kind.deployment, .statefulSet, .daemonSet, .cronJob] {
         for new in copy.view.objects(kind, in: namespace)
         where !new.meta.isBeingDeleted && !reported.contains(new.objectKey) {
-          guard let old = initial[new.key], let reason = check.obstacle(for: new, in: copy.view),
-            reason != check.obstacle(for: old, in: initial)
+          guard let old = initial[new.key], let reason = check.problem(for: new, in: copy.view),
+            reason != check.problem(for: old, in: initial)
           else { continue }
           found.append(Finding(new.objectKey, "its next pod cannot start: \(reason)"))
         }

@@ -8,7 +8,7 @@ struct StartCheck {
   let isValidImage: (String) -> Bool
 
   /// Returns the first reason for a pod, or for the pod template of a workload.
-  func obstacle(for object: StoredObject, in view: ClusterView) -> String? {
+  func problem(for object: StoredObject, in view: ClusterView) -> String? {
     let json = JSONValue.object(object.json)
     let pod = (json["spec"]?["jobTemplate"] ?? json)["spec"]?["template"] ?? json
     let spec = CoreV1.PodTemplateSpec(value: pod).spec

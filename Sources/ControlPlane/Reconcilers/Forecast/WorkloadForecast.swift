@@ -48,7 +48,7 @@ public struct WorkloadForecast: Sendable {
   private mutating func addPending(_ pod: StoredObject, in view: ClusterView, _ check: StartCheck) {
     let node = pod.pod?.node ?? ""
     guard node.isEmpty else {
-      let reason = check.obstacle(for: pod, in: view) ?? "node \(node) is not ready"
+      let reason = check.problem(for: pod, in: view) ?? "node \(node) is not ready"
       return pending[reason, default: 0] += 1
     }
     let claims = pod.claimKeys.compactMap { VolumeClaim(view[$0]) }.filter { !$0.wasBound }
