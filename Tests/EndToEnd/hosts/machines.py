@@ -45,7 +45,7 @@ FIND = "find() { nslookup -type=a $1.default.svc.cluster.local | sed -n 's/^Addr
 # runc cannot work below a chroot, so the root is that of a mount namespace. A machine's first process has
 # to reap its orphans.
 BOOT = """
-mount -t overlay root -o lowerdir=$LOWER,upperdir=layer/files,workdir=layer/work root
+mount -t overlay root -o lowerdir=${BINARY_LAYER:+$BINARY_LAYER:}$LOWER,upperdir=layer/files,workdir=layer/work root
 mkdir -p root/var/lib/keelson
 mount --bind disk root/var/lib/keelson
 for folder in /sys /dev $LIBRARIES; do mkdir -p root$folder; mount --rbind $folder root$folder; done
@@ -79,7 +79,6 @@ class Machine:
         self.put("etc/resolv.conf", b"nameserver 127.0.0.1\n")
         self.put("root/.ssh/authorized_keys", Path(lab.SCRATCH, "key.pub").read_bytes() if ROOT != "/" else b"")
         if not self.bare:
-            self.put("usr/local/bin/keelson", Path(lab.KEELSON).read_bytes()).chmod(0o755)
             (self.disk / "registries.yaml").write_text(REGISTRIES)
         self.power_on()
         return self
@@ -101,6 +100,7 @@ class Machine:
             ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--kill-child", "sh", "-ec", BOOT],
             cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, env={
                 "PATH": "/usr/sbin:/usr/bin", "LOWER": ROOT, "NAME": self.name, "ADDRESS": self.address,
+                "BINARY_LAYER": "" if self.bare else f"{lab.SCRATCH}/binary",
                 "GATEWAY": OWN_ADDRESS, "LIBRARIES": supplies.PROGRAMS if ROOT == "/" else " ".join(swift_libraries())})
         assert self.holder.stdout.readline() == b"\n", f"{self.name} does not boot"
         self.pid = int(Path(f"/proc/{self.holder.pid}/task/{self.holder.pid}/children").read_text())
@@ -301,6 +301,9 @@ def inside(body):
         del os.environ[name]
     lab.run(*"ip link add switch up address 02:00:00:00:00:fe type bridge".split())
     lab.run(*f"ip address add {OWN_ADDRESS}/24 dev switch".split())
+    # All machines share one copy of the binary. An overlay's layer cannot be inside another, hence the mount.
+    lab.run("mount", "--mkdir", "-t", "tmpfs", "binary", f"{lab.SCRATCH}/binary")
+    lab.run("install", "-D", lab.KEELSON, f"{lab.SCRATCH}/binary/usr/local/bin/keelson")
     if ROOT != "/":
         lab.run(lab.need("ssh-keygen", "openssh-client"), "-t", "ed25519", "-N", "", "-f", f"{lab.SCRATCH}/key")
         host_key = Path(ROOT, "etc/ssh/ssh_host_ed25519_key.pub").read_text()

@@ -18,7 +18,8 @@ class Fleet(machines.Case):
                       for number, name in enumerate(["c1", "c2", "c3", "n1", "n2", "n3"], 1)]
         self.folder = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
         (self.folder / "mirrors.yaml").write_text(machines.REGISTRIES)
-        (self.folder / "keelson").write_bytes(Path(lab.KEELSON).read_bytes())
+        # Every command hashes the binary on every host, and symbols are half of its size.
+        lab.run(lab.need("strip", "binutils"), "-o", str(self.folder / "keelson"), lab.KEELSON)
         (self.folder / "hosts.yaml").write_text(json.dumps({
             "cluster": {"api-address": machines.API_ADDRESS}, "ssh": {"config": f"{lab.SCRATCH}/ssh_config"},
             "program": "keelson", "files": {"registries.yaml": "mirrors.yaml"},
