@@ -107,6 +107,8 @@ def run(command, booted_root=None, own_time=False, apparmor=False):
                    if name == "PATH" or name.startswith("KEELSON")]
     # The guest is about fifteen times slower, and its clock runs on while QEMU waits for a core.
     environment.append("LAB_DEADLINE_SECONDS=300")
+    # At their usual rate, the clients would leave no CPU time for the cluster.
+    environment.append("LAB_REQUEST_INTERVAL_SECONDS=0.02")
     if apparmor and not booted_root:
         tools = supplies.unpacked("apparmor")
         environment.append(f"PATH={os.environ['PATH']}:{tools}/sbin:{tools}/usr/sbin")

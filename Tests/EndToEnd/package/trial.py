@@ -133,7 +133,7 @@ class UnderSystemd(OnACopy):
         unit = re.search(r"```ini\n(.*?)```", (MANUAL / "operations/nodes.md").read_text(), re.S)[1]
         (self.root / "trial/keelson-node-shutdown.service").write_text(unit)
         shutil.copy(HERE / "under-systemd", self.root / "trial")
-        self.assertEqual(second_kernel.run(["/trial/under-systemd"], booted_root=self.root), 0)
+        self.assertEqual(second_kernel.run(["/trial/under-systemd"], booted_root=self.root, own_time=True), 0)
 
 
 class BesideFirewalls(OnACopy):

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import os
 import socket
 import socketserver
 import ssl
@@ -13,6 +14,8 @@ import threading
 from pathlib import Path
 
 import lab
+
+REQUEST_INTERVAL_SECONDS = float(os.environ.get("LAB_REQUEST_INTERVAL_SECONDS", "0.002"))
 
 
 class Echo(http.server.BaseHTTPRequestHandler):
@@ -112,7 +115,7 @@ def traffic(browsers, body=None):
 
     def keep_asking(browser):
         with browser:
-            while not ended.wait(0.002):
+            while not ended.wait(REQUEST_INTERVAL_SECONDS):
                 outcomes.append(browser.ask(body=body))
 
     threads = [threading.Thread(target=keep_asking, args=[each]) for each in browsers]
