@@ -151,6 +151,7 @@ class BesideFirewalls(OnACopy):
             "{version: '0.1', storage: {filesystem: {rootdirectory: /trial/registry}}, http: {addr: '127.0.0.1:5000'}}")
         example = re.search(r"## Run an application.*?```sh\n(.*?)^keelson down",
                             (HERE.parents[2] / "README.md").read_text(), re.M | re.S)[1]
+        example = re.sub(r"^```\n.*?^```sh\n", "", example, flags=re.M | re.S)
         (trial / "example.sh").write_text(re.sub(
             r"^(.*?) +# prints: (.*)$", lambda line: "await " + shlex.quote(f"{line[1]} | grep '{line[2]}'"),
             example, flags=re.M))
