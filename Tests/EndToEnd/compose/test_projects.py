@@ -245,7 +245,9 @@ class Projects(ProjectCase):
             done = self.compose("up", flag, check=False)
             self.assertEqual(done.returncode, 3, done.stderr)
             self.assertIn("| 2000", done.stdout)
-            self.assertNotIn("Running", [pod["status"]["phase"] for pod in objects("shop", "pods")])
+            # The pod that keeps the files of a stopped service runs briefly.
+            running = {pod["metadata"]["name"] for pod in objects("shop", "pods") if pod["status"]["phase"] == "Running"}
+            self.assertLessEqual(running, {"db-stopped"})
             self.assertIn("| 2000", self.compose("logs", "tests").stdout)
 
     def test_habits_from_docker_work_or_get_advice(self):
