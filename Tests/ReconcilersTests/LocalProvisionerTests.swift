@@ -72,6 +72,23 @@ import Testing
     }
   }
 
+  @Test func `a volume records the namespace that owns its data`() throws {
+    var scene = StorageScene()
+    scene.create([StorageScene.claim(), StorageScene.pod()])
+    let name = try #require(scene.claim()?.volumeName)
+    func owner() -> String? {
+      scene.object(.persistentVolume, name)?.meta.annotations["keelson.dev/volume-owner"]
+    }
+    let uid = try #require(scene.object(.namespace, "default")).meta.uid
+    #expect(owner() == uid)
+    let path = ["metadata", "annotations", "keelson.dev/volume-owner"]
+    // An earlier release did not write the annotation.
+    scene.edit(.persistentVolume, name, path, nil)
+    #expect(owner() == uid)
+    scene.edit(.namespace, "default", path, "earlier")
+    #expect(owner() == "earlier")
+  }
+
   @Test func `a claim shows how far its growth has come`() {
     var (scene, _) = provisioned()
     scene.world.edit(Scene.key(.persistentVolumeClaim, "data"), request, "2Gi")

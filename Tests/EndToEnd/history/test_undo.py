@@ -234,6 +234,38 @@ class Volumes(Case):
         self.wait_log("mine", "lines: 2")
 
 
+class NextTeam(Case):
+    """The namespace is deleted, and another team gets its name."""
+
+    def recreate_namespace(self):
+        self.kubectl("delete", "namespace", self.namespace)
+        self.kubectl("create", "namespace", self.namespace)
+        lab.until(lambda: self.get("default", "serviceaccounts"), "the service account")
+
+    def test_cannot_recover_a_volume_without_a_cluster_wide_permission(self):
+        self.create(claim("data"), appender("data"))
+        self.wait_log("data", "lines: 1")
+        node, volume = self.get("data")["spec"]["nodeName"], self.get("data", CLAIMS)["spec"]["volumeName"]
+        uid = self.kubectl("get", "namespace", self.namespace, "-ojsonpath={.metadata.uid}").stdout
+        self.recreate_namespace()
+        annotations = {"keelson.dev/recover-volume": volume, "volume.kubernetes.io/selected-node": node}
+        self.create(claim("data") | {"metadata": {"name": "data", "annotations": annotations}}, appender("data"))
+        lab.until(lambda: "earlier namespace" in str(self.events("data")), lambda: self.events("data"))
+        annotate = "annotate", "namespace", self.namespace, f"keelson.dev/volume-owner={uid}"
+        as_team = self.user("team", "cluster-admin")[1]
+        self.assertIn("create persistentvolumes", self.kubectl(*annotate, as_team, check=False).stderr)
+        self.kubectl(*annotate)
+        self.wait_log("data", "lines: 2")
+
+    def test_does_not_get_kept_container_files(self):
+        pod = lab.pod("files", f"echo x >> /tmp/lines; echo lines: $(wc -l < /tmp/lines); {IDLE}", nodeName="n1",
+                      metadata={"annotations": {"keelson.dev/keep-files": "files"}})
+        for lines, remove in (1, lambda: self.kubectl("delete", "pod", "files")), (2, self.recreate_namespace), (1, list):
+            self.create(pod)
+            self.wait_log("files", f"lines: {lines}")
+            remove()
+
+
 class Expired(Case):
     flags = ("--agent-flag=deleted-volume-retention=1s",)
 

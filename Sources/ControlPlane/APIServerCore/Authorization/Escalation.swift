@@ -17,7 +17,7 @@ enum Escalation {
     for write in transaction.writes {
       guard case .put(.object(let key), let value) = write else { continue }
       switch key.kind {
-      case .role, .clusterRole, .roleBinding, .clusterRoleBinding:
+      case .role, .clusterRole, .roleBinding, .clusterRoleBinding, .namespace:
         try check(object(value), key, by: user, serving)
       default: continue
       }
@@ -36,6 +36,7 @@ enum Escalation {
       case .role, .clusterRole: refusal(ofRole: object, replacing: old, key, user, serving.access)
       case .roleBinding, .clusterRoleBinding:
         try refusal(ofBinding: object, key, user, serving.access)
+      case .namespace: rejection(ofNamespace: object, replacing: old, user, serving.access)
       default: nil as String?
       }
     guard let reason else { return }
@@ -58,6 +59,24 @@ enum Escalation {
       right.edit("metadata") { $0[name] = nil }
     }
     return left == right
+  }
+
+  // MARK: - Namespaces
+
+  /// A user who may create PersistentVolumes can already read the data of all namespaces.
+  private static func rejection(
+    ofNamespace namespace: JSONObject, replacing old: JSONObject?, _ user: UserInfo,
+    _ access: AccessRules
+  ) -> String? {
+    let name = VolumeRecovery.ownerAnnotation
+    let volumes = AccessAttributes.Resource(
+      group: "", plural: Kind.persistentVolume.plural, namespace: "", name: "")
+    guard let owner = ObjectMeta(of: namespace).annotations[name],
+      owner != old.flatMap({ ObjectMeta(of: $0).annotations[name] }),
+      access.reason(user, may: AccessAttributes(verb: "create", .resource(volumes))) == nil
+    else { return nil }
+    return "the annotation \(name) gives access to the deleted volumes of another namespace, and "
+      + "requires the permission to create persistentvolumes"
   }
 
   // MARK: - Roles

@@ -29,6 +29,13 @@ struct VolumeClaim {
   /// Empty while the claim has no volume.
   var volumeName: String { spec.volumeName }
   var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: volumeName) }
+  var namespaceKey: ObjectKey { ObjectKey(.namespace, name: key.namespace) }
+
+  /// Returns the UID under which nodes keep the claim's data after its deletion.
+  func volumeOwner(in view: ClusterView) -> String? {
+    view[namespaceKey].map { VolumeRecovery.owner(ofNamespace: $0.meta) }
+  }
+
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
   var isForOnePod: Bool { accessModes.contains("ReadWriteOncePod") }
   var selectedNode: String? { meta.annotations[Self.selectedNodeAnnotation] }

@@ -8,6 +8,7 @@ import NodeAgentCore
 ///     container-files/<layer name>/<container>_<replica>_<n>/
 ///         upper, work     the directories of the overlay
 ///         owner           the UID of the last pod that used the layer
+///         namespace       the UID of that pod's namespace, unless an earlier release wrote the layer
 ///
 /// The replicas of a Deployment have no index, so each takes a layer that no other one uses.
 struct KeptLayers: Sendable {
@@ -26,14 +27,22 @@ struct KeptLayers: Sendable {
     guard let name = options.layerName else { return nil }
     try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o700)
     }
+    guard let desired = try? pod.desired().map({ try JSONValue(parsing: $0.value) }) else {
+      throw HostFailure("cannot read the desired state in \(pod.path)")
+    }
+    let namespace = Self.namespaceUID(of: desired)
     return try withDirectoryLock(path) { () throws(HostFailure) in
       try trying(to: "open the container's files in \(path)/\(name)") { () throws(Errno) in
         let prefix = "\(path)/\(name)/\(container)_\(options.replica)_"
         let existing = try layers(named: name).filter { $0.hasPrefix(bytes: prefix) }
         if let own = existing.first(where: { Self.owner(of: $0) == pod.uid }) { return own }
-        let free = existing.filter(isFree).max { Self.lastUse(of: $0) < Self.lastUse(of: $1) }
+        let free = existing.filter {
+          isFree($0) && Self.namespace(of: $0) ?? namespace == namespace
+        }
+        .max { Self.lastUse(of: $0) < Self.lastUse(of: $1) }
         let layer = free ?? prefix + Hex.digits(Machine.randomWord())
         try Files.makeFolders(layer)
+        try Self.record(namespace: namespace, in: layer)
         try Files.replace(layer + "/owner", with: Bytes(pod.uid))
         return layer
       }
@@ -70,7 +79,14 @@ struct KeptLayers: Sendable {
     }
     for pod in try node.pods() {
       guard let desired = try pod.desired() else { continue }
-      unused.subtract(ContainerOptions.layerNames(of: try JSONValue(parsing: desired.value)))
+      let json = try JSONValue(parsing: desired.value)
+      for name in ContainerOptions.layerNames(of: json) {
+        unused.remove(name)
+        for layer in try layers(named: name) where Self.owner(of: layer) == pod.uid {
+          // On a full disk, the sweep must continue.
+          try? Self.record(namespace: Self.namespaceUID(of: json), in: layer)
+        }
+      }
     }
     var counts: [String: Int] = [:]
     for name in unused {
@@ -103,6 +119,19 @@ struct KeptLayers: Sendable {
 
   private static func owner(of layer: String) -> String {
     (try? Files.read(layer + "/owner").text) ?? ""
+  }
+
+  private static func namespaceUID(of pod: JSONValue) -> String {
+    pod["origin"]?["namespaceUID"]?.string ?? ""
+  }
+
+  private static func namespace(of layer: String) -> String? {
+    Files.exists(layer + "/namespace") ? Files.kernelText(layer + "/namespace") : nil
+  }
+
+  private static func record(namespace uid: String, in layer: String) throws(Errno) {
+    guard !uid.isEmpty, namespace(of: layer) != uid else { return }
+    try Files.replace(layer + "/namespace", with: Bytes(uid))
   }
 
   private static func lastUse(of layer: String) -> Int64 {

@@ -38,7 +38,10 @@ struct DeletedVolumes: Sendable {
   func recover(_ name: String, claim: String, to directory: String) throws(Errno) -> Bool {
     guard names.contains(exactly: name) else { return false }
     return try locked { () throws(Errno) in
-      guard try record(of: name)?.claim == claim else { return false }
+      // Earlier releases did not record the UID of the namespace.
+      let withoutOwner = claim.split(atFirst: "@").map { String($0.before) } ?? claim
+      guard let recorded = try record(of: name)?.claim, [claim, withoutOwner].contains(recorded)
+      else { return false }
       try move("\(path)/\(name)", to: directory)
       return true
     }

@@ -10,10 +10,10 @@ public enum VolumeOrder: Hashable, Sendable {
   case keep(bytes: Int64)
   /// Delete the volume with its data.
   case delete
-  /// Delete the volume, but keep its data for a while. `claim` is `NAMESPACE/NAME`. A node of an
+  /// Delete the volume, but keep its data for a while. `VolumeRecovery` makes `claim`. A node of an
   /// earlier release reads this as `delete`.
   case softDelete(claim: String)
-  /// Make the volume from the data of a deleted one, whose claim had the same namespace and name.
+  /// Make the volume from the data of a deleted one, whose claim had the same identifier.
   case recover(bytes: Int64, from: String, claim: String)
   /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
   /// store was restored from a backup that was taken during provisioning.

@@ -2,6 +2,19 @@
 public enum VolumeRecovery {
   /// The annotation of a new claim that names the deleted volume whose data it is to get.
   public static let annotation = "keelson.dev/recover-volume"
+  /// The annotation with the UID of the namespace that owns a PersistentVolume's data. On a
+  /// namespace, it replaces the UID, so that the namespace owns the data of an earlier one.
+  public static let ownerAnnotation = "keelson.dev/volume-owner"
   /// A node's error contains this if waiting does not help.
   public static let lostMessage = "the node no longer has the deleted volume"
+
+  /// Returns the UID under which the volumes of a namespace are recorded.
+  public static func owner(ofNamespace meta: ObjectMeta) -> String {
+    meta.annotations[ownerAnnotation] ?? meta.uid
+  }
+
+  /// Returns the identifier that a node records with a deleted volume, and requires to recover it.
+  public static func identifier(ofClaim key: ObjectKey, owner: String?) -> String {
+    "\(key.namespace)/\(key.name)" + (owner.map { "@" + $0 } ?? "")
+  }
 }

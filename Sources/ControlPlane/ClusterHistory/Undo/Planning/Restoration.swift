@@ -52,6 +52,10 @@ struct Restoration {
     restored.json.edit("metadata") { $0 = $0.without("uid", "creationTimestamp") }
     restored.metadata.ownerReferences = Self.existing(
       restored.metadata.ownerReferences, of: key, in: view)
+    if key.kind == .namespace, hasDeletedClaims {
+      restored.metadata.annotations[VolumeRecovery.ownerAnnotation] =
+        VolumeRecovery.owner(ofNamespace: meta)
+    }
     object = try adjusted(restored.json)
     if key.kind.isCustom { try restoreStatus() }
   }
@@ -105,6 +109,13 @@ struct Restoration {
   }
 
   private var view: ClusterView { reader.request.view }
+
+  /// Whether the undo includes claims of this namespace, which need the data of its old UID.
+  private var hasDeletedClaims: Bool {
+    selection.firstEntries.keys.contains {
+      $0.kind == .persistentVolumeClaim && $0.namespace == key.name
+    }
+  }
 
   private mutating func adjusted(_ json: JSONObject) throws -> JSONObject? {
     switch key.kind {
@@ -221,6 +232,16 @@ struct Restoration {
       return claim.json
     }
     claim.metadata.annotations[VolumeRecovery.annotation] = name
+    if let owner = volume.metadata.annotations[VolumeRecovery.ownerAnnotation],
+      case let namespaceKey = ObjectKey(.namespace, name: key.namespace),
+      selection.firstEntries[namespaceKey] == nil, let namespace = view[namespaceKey],
+      !namespace.meta.isBeingDeleted, VolumeRecovery.owner(ofNamespace: namespace.meta) != owner
+    {
+      problems.append(
+        "its data belongs to an earlier namespace of this name, so it stays Pending until you run "
+          + "'kubectl annotate --overwrite namespace \(key.namespace) "
+          + "\(VolumeRecovery.ownerAnnotation)=\(owner)'")
+    }
     notes.append(
       "its data, deleted at \(deletion.time.rfc3339), is recovered if node \(node) still has it")
     return claim.json

@@ -17,7 +17,7 @@ public struct LocalProvisioner: Reconciler {
   public let collections: [Collection] = [
     .objects(.event), .objects(.node), .objects(.persistentVolume),
     .objects(.persistentVolumeClaim), .objects(.storageClass), .objects(.resourceQuota),
-    .objects(.limitRange), .nodes,
+    .objects(.limitRange), .objects(.namespace), .nodes,
   ]
 
   /// StorageClasses name this provisioner so.
@@ -37,6 +37,9 @@ public struct LocalProvisioner: Reconciler {
       case .persistentVolumeClaim:
         concerned += concerned.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
         concerned += view.members(of: .volumes(naming: key))
+      case .namespace where Self.owner(old) != Self.owner(new):
+        let claims = view.objects(.persistentVolumeClaim, in: key.name)
+        concerned += claims + claims.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
       case .storageClass: concerned += view.members(of: .unboundClaims)
       case .node where new?.node?.isReady != true: concerned += view.entries(ofNode: key.name)
       // Events expire, and a failure that lasts must still be told.
@@ -45,6 +48,10 @@ public struct LocalProvisioner: Reconciler {
       }
     }
     return concerned.compactMap(VolumePlace.init(of:)).map { .key($0.orderKey) }
+  }
+
+  private static func owner(_ namespace: StoredObject?) -> String? {
+    namespace.map { VolumeRecovery.owner(ofNamespace: $0.meta) }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {

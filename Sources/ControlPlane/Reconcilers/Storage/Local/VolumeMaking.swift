@@ -26,7 +26,7 @@ struct VolumeMaking {
       claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
-    var request = VolumeRequest(claim: claim, storage: storage)
+    var request = VolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwner(in: view))
     // A quota may arrive while the node works, and the result must match the order that it got.
     if case .make(let bytes) = operation.order {
       request.isUnlimited = bytes == VolumeOrder.unlimitedBytes
@@ -101,9 +101,12 @@ struct VolumeMaking {
     return view.reached < ordered ? .waiting(for: ordered) : write([operation.give(.deleteIfEmpty)])
   }
 
-  /// The step depends on the claim that its event is about.
+  /// The step depends on the claim that its event is about, and on that claim's namespace.
   private func write(_ intents: [Intent], event: EventNote? = nil) -> Plan {
-    let claim = event.map { [Guard.unchanged($0.regarding)] } ?? []
-    return Plan([Step(intents, guards: claim + [.asSeen(place.volumeKey, in: view)], event: event)])
+    let claim = VolumeClaim(event?.regarding).map {
+      [Guard.unchanged($0.object), .asSeen($0.namespaceKey, in: view)]
+    }
+    let guards = (claim ?? []) + [.asSeen(place.volumeKey, in: view)]
+    return Plan([Step(intents, guards: guards, event: event)])
   }
 }

@@ -8,6 +8,8 @@ struct VolumeRequest {
   let storage: StorageClass
   /// Whether the volume is to be a plain directory.
   var isUnlimited = false
+  /// The `VolumeRecovery.owner` of the claim's namespace.
+  var owner: String?
 
   /// The annotation of a PersistentVolume that says why it is a plain directory.
   static let unlimitedAnnotation = "keelson.dev/size-not-enforced"
@@ -23,7 +25,8 @@ struct VolumeRequest {
       return .make(bytes: isUnlimited ? VolumeOrder.unlimitedBytes : capacity.value)
     }
     return .recover(
-      bytes: capacity.value, from: source, claim: "\(claim.key.namespace)/\(claim.key.name)")
+      bytes: capacity.value, from: source,
+      claim: VolumeRecovery.identifier(ofClaim: claim.key, owner: owner))
   }
 
   /// The reason why a local volume cannot satisfy the PVC and its StorageClass.
@@ -72,6 +75,7 @@ struct VolumeRequest {
       $0.annotations[PersistentVolume.provisionerAnnotation] = LocalProvisioner.identity
       $0.annotations[LocalProvisioner.nodeAnnotation] = node.name
       $0.annotations[Self.unlimitedAnnotation] = reason
+      $0.annotations[VolumeRecovery.ownerAnnotation] = owner
     }
     volume.spec = CoreV1.PersistentVolumeSpec {
       $0.capacity["storage"] = capacity

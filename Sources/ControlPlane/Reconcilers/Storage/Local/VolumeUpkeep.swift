@@ -16,7 +16,9 @@ struct VolumeUpkeep {
     if volume.meta.isBeingDeleted, !isHeld { return .nothing }
     if operation.order?.deletesData == true { return awaitDeletion() }
     let claim = volume.claim(in: view)
-    if let claim, claim.volumeName == volume.name { return keep(for: claim) }
+    if let claim, claim.volumeName == volume.name {
+      return recordOwner(of: claim) ?? keep(for: claim)
+    }
     // A claim that has been bound to the volume keeps it, whatever has become of the `claimRef`.
     let holders = view.members(of: .claims(naming: volume.name)).compactMap(VolumeClaim.init)
     if holders.contains(where: \.wasBound) { return keep(for: nil) }
@@ -25,8 +27,9 @@ struct VolumeUpkeep {
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
     {
+      let owner = volume.meta.annotations[VolumeRecovery.ownerAnnotation]
       let order = volume.claimKey.map {
-        VolumeOrder.softDelete(claim: "\($0.namespace)/\($0.name)")
+        VolumeOrder.softDelete(claim: VolumeRecovery.identifier(ofClaim: $0, owner: owner))
       }
       return write([operation.give(order ?? .delete), .delete(volume.object, DeleteOptions())])
     }
@@ -44,6 +47,17 @@ struct VolumeUpkeep {
     if view[node] == nil { return Plan([Step([letGo], guards: [.absent(.object(node))])]) }
     guard case .failed(let cause)? = operation.outcome else { return .nothing }
     return .telling([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
+  }
+
+  /// The namespace may no longer exist when the volume is deleted, so the volume records its UID.
+  private func recordOwner(of claim: VolumeClaim) -> Plan? {
+    guard let owner = claim.volumeOwner(in: view),
+      owner != volume.meta.annotations[VolumeRecovery.ownerAnnotation]
+    else { return nil }
+    var updated = CoreV1.PersistentVolume(volume.object)
+    updated.metadata.annotations[VolumeRecovery.ownerAnnotation] = owner
+    let guards = [Guard.unchanged(claim.object), .asSeen(claim.namespaceKey, in: view)]
+    return Plan([Step([.update(from: volume.object, to: updated.json)], guards: guards)])
   }
 
   private func keep(for claim: VolumeClaim?) -> Plan {
