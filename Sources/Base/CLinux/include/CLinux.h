@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "Backup.h"
 #include "Confinement.h"
 #include "Crash.h"
 #include "FrameSocket.h"

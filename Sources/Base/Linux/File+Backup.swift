@@ -1,0 +1,29 @@
+internal import CLinux
+
+/// Calls that backups need.
+extension Files {
+  /// Removes the file if SIGHUP, SIGINT or SIGTERM ends this process. Only the path of the last
+  /// call counts, and a signal that the process ignores or handles has no effect.
+  public static func removeOnTermination(_ path: String) throws(Errno) {
+    // Safety: the call copies the path.
+    _ = try check(unsafe clinux_remove_on_termination(path))
+  }
+}
+
+extension FileDescriptor {
+  /// Returns the ranges of free bytes on the device of this file's file system, ioctl_getfsmap(2).
+  public borrowing func freeExtents() throws(Errno) -> [Range<UInt64>] {
+    var extents: [Range<UInt64>] = []
+    let descriptor = rawValue
+    // Safety: the closure runs only during the call, and its context is the array.
+    let outcome = unsafe withUnsafeMutablePointer(to: &extents) { list in
+      unsafe clinux_free_extents(descriptor, list) { context, offset, count in
+        guard let context = unsafe context else { return }
+        let extent = offset..<max(offset, offset &+ count)
+        unsafe context.assumingMemoryBound(to: [Range<UInt64>].self).pointee.append(extent)
+      }
+    }
+    _ = try check(outcome)
+    return extents
+  }
+}
