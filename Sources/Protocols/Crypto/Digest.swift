@@ -3,6 +3,8 @@ internal import COpenSSL
 
 /// Hash functions.
 public enum DigestAlgorithm: Sendable {
+  /// 16 bytes; for the `Content-MD5` header of S3, not for trust.
+  case md5
   /// 20 bytes; for WebSocket handshakes and etcd's member identifiers, not for trust.
   case sha1
   /// 32 bytes.
@@ -21,6 +23,7 @@ public enum DigestAlgorithm: Sendable {
     unsafe self.context = context
     let kind =
       switch algorithm {
+      case .md5: unsafe EVP_md5()
       case .sha1: unsafe EVP_sha1()
       case .sha256: unsafe EVP_sha256()
       }

@@ -63,6 +63,9 @@ class Faults(http.server.BaseHTTPRequestHandler):
     def forward(self):
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
         fault = self.server.fault(self.command, self.path)
+        # Amazon S3 requires a checksum in a bucket with Object Lock. MinIO only verifies one that is present.
+        if self.command == "PUT" and self.server.has_object_lock and "content-md5" not in self.headers:
+            fault = 400
         if isinstance(fault, int):
             return self.send_error(fault)
         if isinstance(fault, bytes):
@@ -89,7 +92,7 @@ class Faults(http.server.BaseHTTPRequestHandler):
 class ProxiedCase(Case):
     def proxy(self, host):
         proxy = self.enterContext(http.server.ThreadingHTTPServer((machines.OWN_ADDRESS, 9001), Faults))
-        proxy.fault = lambda *_: None
+        proxy.fault, proxy.has_object_lock = lambda *_: None, False
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         self.addCleanup(proxy.shutdown)
         host.environment["AWS_ENDPOINT_URL"] = f"http://{machines.OWN_ADDRESS}:9001"
@@ -167,6 +170,14 @@ class Providers(ProxiedCase):
         self.proxy(host).fault = lambda method, _: errors.pop() if errors and method == "PUT" else None
         host.run("keelson backup s3://bucket/a.tar")
         self.assertEqual((errors, self.keys()), ([], ["a.tar"]))
+
+    def test_uploads_to_a_bucket_with_object_lock(self):
+        host = self.store()
+        self.proxy(host).has_object_lock = True
+        host.run("keelson backup s3://bucket/small.tar"
+                 "; for n in $(seq 10); do head -c 750000 /dev/urandom | base64 -w0 | keelson store put big$n; done"
+                 "; keelson backup s3://bucket/parts.tar")
+        self.assertEqual(self.keys(), ["parts.tar", "small.tar"])
 
     def test_downloads_resume(self):
         host = self.store()

@@ -145,6 +145,8 @@ struct S3Client {
   private func sendOnce<Value>(
     _ request: S3Request, from offset: Int = 0, read: (RegistryConnections.Response) throws -> Value
   ) throws -> Value {
+    var request = request
+    if request.method == "PUT" { request.bodyMD5 = Digest.hash(request.body, .md5) }
     let url = try URL(request.url(access))
     let signed = request.signedFields(host: url.authority, access: access, now: Machine.wallTime())
     {

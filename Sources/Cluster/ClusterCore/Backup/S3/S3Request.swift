@@ -4,6 +4,8 @@ public import Base
 public struct S3Request: Sendable {
   public let method: String
   public let body: Bytes
+  /// The MD5 hash of the body. A bucket with Object Lock rejects uploads without it.
+  public var bodyMD5: Bytes?
   private let location: S3Location
   private let query: String
 
@@ -37,7 +39,8 @@ public struct S3Request: Sendable {
     let (time, bodyHash) = (now.basicFormat, Hex.encode(sha256(body)))
     var fields = [("x-amz-content-sha256", bodyHash), ("x-amz-date", time)]
     if let token = access.sessionToken { fields.append(("x-amz-security-token", token)) }
-    let signed = [("host", host)] + fields
+    if let bodyMD5 { fields.append(("content-md5", Base64.encode(bodyMD5))) }
+    let signed = ([("host", host)] + fields).sorted { $0.0 < $1.0 }
     let names = signed.map(\.0).joined(separator: ";")
     let canonicalFields = signed.map { "\($0):\($1)\n" }.joined()
     let canonical = [method, path(access), query, canonicalFields, names, bodyHash].joined(
