@@ -1,4 +1,5 @@
 internal import Base
+internal import Crypto
 internal import EventLoop
 internal import HTTP
 internal import Linux
@@ -113,12 +114,18 @@ final class HTTP1ServerHalf {
     }
   }
 
+  private var bodyBytesMax: Int {
+    guard !limits.bodyBytesMaxByClient.isEmpty, let name = connection.client?.identity?.commonName
+    else { return limits.bodyBytesMax }
+    return limits.bodyBytesMaxByClient[name] ?? limits.bodyBytesMax
+  }
+
   private func handle(_ event: HTTP1Event) {
     switch event {
     case .request(let head):
       state = .body(head, ByteBuffer())
       // A client that announces too much is spared the way.
-      if let length = head.contentLength, length > UInt64(limits.bodyBytesMax) {
+      if let length = head.contentLength, length > UInt64(bodyBytesMax) {
         return refuse(.contentTooLarge, head)
       }
       if head.expectsContinue {
@@ -128,7 +135,7 @@ final class HTTP1ServerHalf {
       }
     case .body(let bytes):
       guard case .body(let head, var body) = state else { return }
-      guard body.count + bytes.count <= limits.bodyBytesMax else {
+      guard body.count + bytes.count <= bodyBytesMax else {
         return refuse(.contentTooLarge, head)
       }
       // A slow line is no reason to give up what still comes.

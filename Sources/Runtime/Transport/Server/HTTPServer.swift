@@ -147,6 +147,8 @@ public struct HTTPServerLimits: Sendable {
   public var keepAliveTimeout = Duration.seconds(20)
   /// Body of a plain request.
   public var bodyBytesMax = 2 << 20
+  /// Replaces `bodyBytesMax` for HTTP/1.1 clients, by the common name of their certificate.
+  public var bodyBytesMaxByClient: [String: Int] = [:]
   /// A gRPC message; etcd: `--max-request-bytes` + 512 KiB.
   public var messageBytesMax = Limits.requestBytesMax + (512 << 10)
   /// Messages and bodies of one connection that are not whole yet, together.
