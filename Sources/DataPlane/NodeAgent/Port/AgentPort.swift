@@ -18,7 +18,7 @@ import Transport
 ///     GET       /usage/<node>
 ///     GET       /network/<node>?<a NetworkProbe>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
-///     POST      /volumes/<name>
+///     POST      /volumes/<name>, /volumes/<name>/<an action of VolumeUploads>
 ///     GET|POST  /exec/<namespace>/<pod>/<container>
 ///     GET|POST  /attach/<namespace>/<pod>/<container>
 ///     GET|POST  /portForward/<namespace>/<pod>
@@ -35,10 +35,11 @@ final class AgentPort {
   private let authorizer: PortAuthorizer
   private let neighbours: NeighbourMetrics
   private lazy var server = HTTPServer(
-    loop: loop, delegate: self, logger: logger, limits: .agentPort)
+    loop: loop, delegate: self, logger: logger, limits: limits)
   private lazy var systemLogs = SystemLogs(server: server)
   private var logs: LogDesk?
   private var volumes: VolumeDownloads?
+  private var uploads: VolumeUploads?
   /// It is made for the first probe of the network.
   private var inspectors: WorkerPool?
   private var sessions: [HTTPStreamID: SessionConnection] = [:]
@@ -63,7 +64,17 @@ final class AgentPort {
       server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
     volumes = try VolumeDownloads(
       server: server, node: NodeDirectory(Files.folder(of: podsFolder)), loop: loop, logger: logger)
+    uploads = VolumeUploads(
+      server: server, node: NodeDirectory(Files.folder(of: podsFolder)), loop: loop, logger: logger)
     address = try server.listen(as: configuration, logger: logger)
+  }
+
+  private var limits: HTTPServerLimits {
+    var limits = HTTPServerLimits.agentPort
+    for name in configuration.apiServerNames {
+      limits.bodyBytesMaxByClient[name] = NodeDirectory.uploadPartBytesMax
+    }
+    return limits
   }
 
   func close() {
@@ -83,11 +94,15 @@ final class AgentPort {
   ) throws(StreamRefusal) {
     // POST, because a user who may only read `nodes/proxy` must not read volumes through an API
     // server.
-    if request.method == "POST", parts.count == 2, parts[0] == "volumes" {
+    if request.method == "POST", (2...3).contains(parts.count), parts[0] == "volumes" {
       guard configuration.isAPIServer(request.peer) else {
         throw StreamRefusal(.forbidden, "only the control plane can copy volumes\n")
       }
-      try volumes?.begin(parts[1], on: id)
+      if parts.count == 2 {
+        try volumes?.begin(parts[1], on: id)
+      } else {
+        try uploads?.handle(parts[2], volume: parts[1], request, on: id)
+      }
       return
     }
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty

@@ -30,7 +30,7 @@ extension AgentPortConfiguration {
 }
 
 extension HTTPServerLimits {
-  /// The agent's endpoints take no request body, and a body is read before authentication.
+  /// The limits of the port. A request body is read before authorization, so it must be small.
   static var agentPort: HTTPServerLimits {
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = 4096

@@ -31,7 +31,7 @@ struct LocalVolume {
   }
 
   private var folder: String { "\(node.volumesPath)/\(name)" }
-  private var image: VolumeImage { .init(file: folder + "/image", mountPoint: folder + "/files") }
+  var image: VolumeImage { .init(file: folder + "/image", mountPoint: folder + "/files") }
   var data: String { image.mountPoint + "/data" }
   private var sizeFile: String { folder + "/size" }
   private var reasonFile: String { folder + "/unlimited" }
@@ -99,15 +99,17 @@ struct LocalVolume {
   // MARK: - Making and removing
 
   /// Creates the volume. `populate` receives the directory that contains `data`. With
-  /// `unlimitedReason`, the volume is a plain directory.
+  /// `unlimitedReason`, the volume is a plain directory. With `replaces`, existing data is set
+  /// aside once the new data is complete.
   func make(
-    bytes: Int64, unlimitedReason: String? = nil,
+    bytes: Int64, unlimitedReason: String? = nil, replaces: Bool = false,
     populate: (String) throws(HostFailure) -> Void = { _ throws(HostFailure) in }
   ) throws(HostFailure) {
     try draft.remove()
     try draft.fill(bytes: bytes, unlimitedReason: unlimitedReason)
     do throws(HostFailure) {
       try populate(draft.image.mountPoint)
+      if replaces { try setAside() }
     } catch {
       try draft.remove()
       throw error
@@ -158,6 +160,19 @@ struct LocalVolume {
     return try trying(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
   }
 
+  /// Moves the data to the `DeletedVolumes` under a new name, from which no claim can recover it.
+  func setAside() throws(HostFailure) {
+    guard Files.exists(folder) else { return }
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    guard try !isInUse() else { throw HostFailure("a pod on the node is using the volume") }
+    try unmount()
+    try trying(to: "move \(folder)") { () throws(Errno) in
+      try DeletedVolumes(in: node.volumesPath)
+        .add(folder, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
+    }
+  }
+
   private func softDelete(claim: String) throws(HostFailure) {
     guard Files.exists(folder) else { return }
     let lock = try lock()
@@ -183,7 +198,8 @@ struct LocalVolume {
     }
     guard isRecovered else {
       throw HostFailure(
-        "\(VolumeRecovery.lostMessage) \(source) of the PVC \(claim); to get an empty volume, "
+        "\(VolumeRecovery.lostMessage) \(source) of the PVC \(claim.prefix { $0 != "@" }), or it "
+          + "belongs to an earlier namespace of that name; to get an empty volume, "
           + "remove the PVC's annotation \(VolumeRecovery.annotation)")
     }
   }

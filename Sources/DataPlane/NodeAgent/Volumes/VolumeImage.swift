@@ -147,7 +147,7 @@ struct VolumeImage {
     try trying(to: "remove \(file)") { () throws(Errno) in try Files.removeTree(file) }
   }
 
-  private func loopDevice() throws(HostFailure) -> String? {
+  func loopDevice() throws(HostFailure) -> String? {
     try Self.run("losetup", "--noheadings", "--output", "NAME", "--associated", file)
       .split(whereSeparator: \.isWhitespace).first.map(String.init)
   }

@@ -11,7 +11,7 @@ struct VolumeProgram {
   private static let packages = [
     "mount": "mount", "umount": "mount", "losetup": "mount", "blkid": "util-linux",
     "fsck": "util-linux", "mount.nfs": "nfs-common", "mkfs.xfs": "xfsprogs",
-    "mkfs.btrfs": "btrfs-progs",
+    "mkfs.btrfs": "btrfs-progs", "cp": "coreutils", "find": "findutils",
   ]
 
   /// Throws if the program is not installed.

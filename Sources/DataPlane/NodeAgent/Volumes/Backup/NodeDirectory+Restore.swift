@@ -1,14 +1,38 @@
-import Base
+public import Base
 import Linux
 public import NodeAgentCore
 
 extension NodeDirectory {
+  /// The largest part of a volume's archive that the node agent accepts in one request.
+  public static let uploadPartBytesMax = 4 << 20
+
+  var uploadsPath: String { path + "/uploads" }
+
   /// A volume that was created from a backup.
   public struct RestoredVolume: Sendable {
     /// The directory that pods mount.
     public let path: String
     /// The reason why the volume's size is not enforced, or nil if it is.
     public let unlimitedReason: String?
+
+    public init(path: String, unlimitedReason: String?) {
+      (self.path, self.unlimitedReason) = (path, unlimitedReason)
+    }
+  }
+
+  /// Passes on the archive of a `VolumeSnapshot`, and returns its volumes. No node agent may be
+  /// running.
+  public func archiveVolume(_ name: String, write: (Bytes) throws -> Void) throws -> [String] {
+    let snapshot = VolumeSnapshot(node: self)
+    // The next node agent cleans up if this fails.
+    defer {
+      try? snapshot.remove()
+      for volume in (try? volumes()) ?? [] { try? volume.unmount() }
+    }
+    let stream = try snapshot.take(of: name)
+    while case let part = try snapshot.read(stream), !part.isEmpty { try write(part) }
+    try snapshot.finish(stream, wasRead: true)
+    return stream.volumes
   }
 
   /// Returns nil if the node has no data for the volume.
@@ -19,16 +43,18 @@ extension NodeDirectory {
   }
 
   /// Creates a volume from an archive that `VolumeSnapshot` wrote. The volume appears complete or
-  /// not at all, and an existing one is never replaced. With `unlimitedReason`, the volume is a
-  /// plain directory.
+  /// not at all. With `unlimitedReason`, it is a plain directory. `source` is the volume's name in
+  /// the archive, if that differs. Existing data is replaced only with `replaces`.
   public func restoreVolume(
-    _ name: String, bytes: Int64, unlimitedReason: String?, from archive: String
+    _ name: String, bytes: Int64, unlimitedReason: String?, from archive: String,
+    source: String? = nil, replaces: Bool = false
   ) throws(HostFailure) -> RestoredVolume {
     let (volume, tar) = (LocalVolume(name, of: self), try TarProgram.find())
     func make(unlimitedReason: String?) throws(HostFailure) {
-      try volume.make(bytes: bytes, unlimitedReason: unlimitedReason) { root throws(HostFailure) in
+      try volume.make(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
+        root throws(HostFailure) in
         let run = try ProgramRun(
-          TarProgram.extract(tar, volume: name, from: archive, to: root), input: Bytes(),
+          TarProgram.extract(tar, volume: source ?? name, from: archive, to: root), input: Bytes(),
           patience: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
         guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.complaint) }

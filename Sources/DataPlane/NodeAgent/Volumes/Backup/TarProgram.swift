@@ -6,9 +6,9 @@ import NodeAgentCore
 enum TarProgram {
   private static let commonFlags = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
 
-  static func find(_ name: String = "tar", package: String = "tar") throws(HostFailure) -> String {
-    guard let path = Process.find(name, path: ProgramRun.searchPath) else {
-      throw HostFailure("\(name) is not installed on the node: install the \(package) package")
+  static func find() throws(HostFailure) -> String {
+    guard let path = Process.find("tar", path: ProgramRun.searchPath) else {
+      throw HostFailure("tar is not installed on the node: install the tar package")
     }
     return path
   }
@@ -18,8 +18,8 @@ enum TarProgram {
   {
     program(
       tar,
-      ["--create", "--file=-", "--format=pax", "--sparse", "--directory", directory, "--"] + volumes
-    )
+      ["--create", "--file=-", "--format=pax", "--sparse", "--directory", directory, "--"]
+        + volumes.map { $0 + "/data" })
   }
 
   /// Extracts the `data` directory of one volume. `archive` must be an absolute path.

@@ -5,14 +5,17 @@ import NodeAgentCore
 /// A temporary, crash-consistent copy of local volumes. Every call blocks.
 ///
 ///     snapshot/volumes/<name>/data   the copy of one volume
+///     snapshot/work/<name>           the temporary files of its `VolumeCopy`
+///     snapshot/tracing               a mount of tracefs, for each `BlockWriteTrace`
 ///     snapshot/errors                the standard error of tar
 ///
-/// The pods are frozen only for this local copy, so a slow client does not delay them.
+/// The pods are frozen only for the end of this local copy, so a slow client does not delay them.
 struct VolumeSnapshot: Sendable {
   let node: NodeDirectory
 
   private var path: String { node.path + "/snapshot" }
   private var errorsFile: String { path + "/errors" }
+  private var tracing: TraceDirectory { TraceDirectory(path: path + "/tracing") }
 
   var exists: Bool { Files.exists(path) }
 
@@ -41,21 +44,27 @@ struct VolumeSnapshot: Sendable {
     guard try node.volumes().contains(where: { $0.name == name }) else {
       throw HostFailure("the volume's data is missing from \(node.volumesPath)")
     }
-    let (cp, tar) = (try TarProgram.find("cp", package: "coreutils"), try TarProgram.find())
+    let tar = try TarProgram.find()
     for _ in 0..<3 {
       try remove()
-      let group = try group(of: name)
-      let volumes = group.volumes.sorted().map { LocalVolume($0, of: node) }
+      let volumes = try group(of: name).volumes.sorted().map { LocalVolume($0, of: node) }
       for volume in volumes { try volume.lend { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
+      let copies = try volumes.map(startCopy)
+      for copy in copies { try copy.copyWhileRunning() }
+      let group = try group(of: name)
+      guard group.volumes == Set(volumes.map(\.name)) else { continue }
       var isConsistent = false
       try PodFreezer.freezing(group.pods) { () throws(HostFailure) in
-        try copy(volumes, with: cp)
+        let deadline = Machine.now() + PodFreezer.durationMax
+        for copy in copies { try copy.copyWhileFrozen(deadline: deadline) }
         isConsistent = try self.group(of: name).pods.allSatisfy {
           group.pods.contains($0) && $0.isStopped
         }
       }
-      if isConsistent { return try stream(volumes.map(\.name), with: tar) }
+      guard isConsistent else { continue }
+      for copy in copies { try copy.finish() }
+      return try stream(volumes.map(\.name), with: tar)
     }
     throw HostFailure("new pods started to use the volume during each of 3 attempts to copy it")
   }
@@ -78,6 +87,7 @@ struct VolumeSnapshot: Sendable {
   }
 
   func remove() throws(HostFailure) {
+    tracing.removeInstances()
     try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }
 
@@ -109,7 +119,7 @@ struct VolumeSnapshot: Sendable {
       return try Files.space(path)
     }
     let needed =
-      UInt64(DiskUse(of: volumes.map(\.data)).bytes) + min(disk.totalBytes / 10, 1 << 30)
+      UInt64(DiskUse(of: volumes.map(\.data)).bytes) + disk.reservedBytes
     let available = try trying(to: "free space for \(path)") { () throws(Errno) in
       try DeletedVolumes(in: node.volumesPath).makeRoom { $0.availableBytes + $1 >= needed }
       return try Files.space(path).availableBytes
@@ -120,18 +130,16 @@ struct VolumeSnapshot: Sendable {
         + "the node needs \((needed >> 20) + 1) MiB of free space")
   }
 
-  private func copy(_ volumes: [LocalVolume], with cp: String) throws(HostFailure) {
-    let deadline = Machine.now() + PodFreezer.durationMax
-    for volume in volumes {
-      let target = "\(path)/volumes/\(volume.name)"
-      try trying(to: "create \(target)") { () throws(Errno) in try Files.makeFolders(target) }
-      // With --archive alone, cp ignores extended attributes that it cannot copy.
-      let flags = ["--archive", "--preserve=xattr", "--reflink=auto", "--one-file-system"]
-      let run = try ProgramRun(
-        ProcessSpecification(cp, flags + [volume.data, target]), input: Bytes(),
-        patience: deadline - Machine.now())
-      guard run.hasSucceeded else { throw HostFailure("cp failed: \(run.complaint)") }
+  private func startCopy(of volume: LocalVolume) throws(HostFailure) -> any VolumeCopy {
+    let (target, work) = ("\(path)/volumes/\(volume.name)", "\(path)/work/\(volume.name)")
+    try trying(to: "create \(target)") { () throws(Errno) in
+      try Files.makeFolders(target)
+      try Files.makeFolders(work)
     }
+    // A plain directory has no block device, and some kernels cannot trace one.
+    let image = VolumeImage(file: work + "/image", mountPoint: target)
+    if let copy = try? ImageCopy(of: volume.image, to: image, tracing: tracing) { return copy }
+    return DirectoryCopy(of: volume.data, to: target + "/data", work: work)
   }
 
   private func stream(_ names: [String], with tar: String) throws(HostFailure) -> Stream {

@@ -1,0 +1,140 @@
+import Base
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import NodeAgentCore
+import Transport
+
+/// Serves the requests that replace the data of a volume. Use it only on the loop's thread.
+///
+///     POST /volumes/<name>/upload?id&offset                 stores a part of a tar archive
+///     POST /volumes/<name>/install?id&size&source&capacity  creates the volume from the archive
+///     POST /volumes/<name>/discard                          sets the volume's data aside
+///
+/// `install` also accepts `unlimitedReason`, and responds with that and the volume's `path`.
+final class VolumeUploads {
+  private let server: HTTPServer
+  private let node: NodeDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  /// It has one thread, so the requests and the expiry run in order.
+  private var worker: WorkerPool?
+  private var expiry: LoopTimer?
+
+  private typealias Operation = @Sendable () throws(HostFailure) -> JSONValue
+
+  /// The archives are removed after this time without a request. Pods may take long to stop.
+  private static let retention = Duration.seconds(3600)
+
+  init(server: HTTPServer, node: NodeDirectory, loop: EventLoop, logger: Logger) {
+    (self.server, self.node, self.loop, self.logger) = (server, node, loop, logger)
+    if Files.exists(node.uploadsPath) { removeArchives() }
+  }
+
+  func handle(_ action: String, volume: String, _ request: HTTPRequest, on id: HTTPStreamID)
+    throws(StreamRefusal)
+  {
+    guard Self.isName(volume), let query = URLQuery(request.query.array[...]),
+      let operation = operation(action, volume: volume, query, body: request.body)
+    else { throw StreamRefusal(.badRequest, "invalid volume request") }
+    guard let worker = startWorker() else {
+      throw StreamRefusal(.internalServerError, "cannot start a thread")
+    }
+    if let timer = expiry.take() { loop.cancel(timer) }
+    expiry = loop.schedule(after: Self.retention) { [weak self] in self?.removeArchives() }
+    loop.offload(to: worker) {
+      Result(catching: operation)
+    } completion: { [server] result in
+      switch result {
+      case .success(let json):
+        server.respond(.ok, ["content-type": "application/json"], body: Bytes(json.text()), on: id)
+      case .failure(let error): server.respond(.internalServerError, text: error.message, on: id)
+      }
+    }
+  }
+
+  /// Returns nil if the request is invalid.
+  private func operation(_ action: String, volume: String, _ query: URLQuery, body: Bytes)
+    -> Operation?
+  {
+    let node = node
+    if action == "discard" {
+      return { () throws(HostFailure) in
+        try LocalVolume(volume, of: node).setAside()
+        return [:]
+      }
+    }
+    guard let upload = query["id"], Self.isName(upload) else { return nil }
+    let archive = "\(node.resolved.uploadsPath)/\(volume).\(upload).tar"
+    if action == "upload", let offset = query["offset"].flatMap({ UInt64($0) }) {
+      return { () throws(HostFailure) in
+        try Self.write(body, to: archive, at: offset)
+        return [:]
+      }
+    }
+    guard action == "install", let source = query["source"], Self.isName(source),
+      let size = query["size"].flatMap({ UInt64($0) }), size < 1 << 60,
+      let capacity = query["capacity"].flatMap({ Int64($0) }), capacity > 0
+    else { return nil }
+    let reason = query["unlimitedReason"]
+    return { () throws(HostFailure) in
+      // The expiry removes the file if this fails.
+      defer { try? Files.remove(archive) }
+      guard (try? Files.status(archive).size) == size else {
+        throw HostFailure("the uploaded archive is incomplete")
+      }
+      try trying(to: "extract \(archive)") { () throws(Errno) in
+        try Files.requireSpace(size, for: archive)
+      }
+      let data = try node.restoreVolume(
+        volume, bytes: capacity, unlimitedReason: reason, from: archive, source: source,
+        replaces: true)
+      return [
+        "path": .string(data.path),
+        "unlimitedReason": data.unlimitedReason.map(JSONValue.string) ?? .null,
+      ]
+    }
+  }
+
+  /// A part can be sent again, but must not leave a gap.
+  private static func write(_ part: Bytes, to archive: String, at offset: UInt64)
+    throws(HostFailure)
+  {
+    try trying(to: "write \(archive)") { () throws(Errno) in
+      try Files.makeFolders(Files.folder(of: archive))
+      let file = try Files.open(archive, [.write, .create])
+      do throws(Errno) {
+        guard try file.status().size >= offset else { throw .notFound }
+        try Files.requireSpace(UInt64(part.count), for: archive)
+        try file.write(part, at: offset)
+      } catch {
+        try Files.remove(archive)
+        throw error
+      }
+    }
+  }
+
+  private func startWorker() -> WorkerPool? {
+    worker = worker ?? (try? WorkerPool(threads: 1))
+    return worker
+  }
+
+  private func removeArchives() {
+    expiry = nil
+    startWorker()?.run { [path = node.uploadsPath, logger] in
+      do throws(Errno) {
+        try Files.removeTree(path)
+      } catch {
+        logger.warn("failed to remove uploaded volumes", ["path": path, "error": "\(error)"])
+      }
+    }
+  }
+
+  /// Whether the text is safe as a file name and as an argument.
+  private static func isName(_ text: String) -> Bool {
+    let alphanumeric = "abcdefghijklmnopqrstuvwxyz0123456789".utf8
+    return text.utf8.first.map(alphanumeric.contains) == true
+      && text.utf8.allSatisfy { alphanumeric.contains($0) || ".-".utf8.contains($0) }
+  }
+}

@@ -1,0 +1,103 @@
+import Base
+import Linux
+
+/// A mount point of tracefs, and the trace instances that were created through it.
+struct TraceDirectory {
+  let path: String
+
+  /// Instances are global, and a host can have several nodes.
+  private var prefix: String { "keelson-\(CRC32C.checksum(Bytes(path)))-" }
+
+  /// Returns the directory of a new instance.
+  func makeInstance(_ name: String) throws(Errno) -> String {
+    try Files.makeFolders(path)
+    if !Mounts.isMountPoint(path) { try Mounts.mount("tracefs", at: path, type: "tracefs") }
+    let instance = "\(path)/instances/\(prefix)\(name)"
+    try Files.makeFolders(instance)
+    return instance
+  }
+
+  /// Frees the kernel's buffers, including those of a node agent that was killed.
+  func removeInstances() {
+    for name in (try? Files.list(path + "/instances")) ?? [] where name.hasPrefix(bytes: prefix) {
+      // An instance that remains is used again or removed by the next backup.
+      try? Files.removeFolder("\(path)/instances/\(name)")
+    }
+  }
+}
+
+/// The completed writes to a block device, from the kernel's tracepoint `block_rq_complete`.
+final class BlockWriteTrace {
+  private let pipe: FileDescriptor
+  private let statisticsFile: String
+  /// The device's count of written sectors, as far as the events account for it.
+  private var expectedSectors: UInt64
+
+  /// Starts to record. `device` is a name such as `loop0`.
+  init(device: String, in directory: TraceDirectory) throws(Errno) {
+    let block = "/sys/block/" + device
+    let numbers = Files.kernelText(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
+    // Without the statistics, nothing would show that events are missing.
+    guard numbers.count == 2, Files.kernelText(block + "/queue/iostats").hasPrefix("1") else {
+      throw .notFound
+    }
+    let (instance, event) = (try directory.makeInstance(device), "events/block/block_rq_complete")
+    // The context has the name of a process, which a pod can choose.
+    let settings = [
+      ("buffer_size_kb", "1024"), ("options/context-info", "0"),
+      (event + "/filter", "dev == \(numbers[0] << 20 | numbers[1]) && !(rwbs ~ \"R*\")"),
+      (event + "/enable", "1"),
+    ]
+    for (file, value) in settings {
+      try Files.open("\(instance)/\(file)", .write).write(Bytes(value))
+    }
+    let sectors = try Self.writtenSectors(in: block + "/stat")
+    pipe = try Files.open(instance + "/trace_pipe", [.read, .nonblocking])
+    (statisticsFile, expectedSectors) = (block + "/stat", sectors)
+  }
+
+  /// Passes on the bytes that were written since the last call. Returns false if some are missing.
+  func read(_ body: (Range<UInt64>) -> Void) throws(Errno) -> Bool {
+    let written = try Self.writtenSectors(in: statisticsFile)
+    var isComplete = true
+    // Each read returns whole lines.
+    while case let lines = try nextLines(), !lines.isEmpty {
+      for line in lines {
+        guard let bytes = Self.bytes(ofEvent: line) else {
+          isComplete = false
+          continue
+        }
+        expectedSectors += (bytes.upperBound - bytes.lowerBound) / 512
+        body(bytes)
+      }
+    }
+    defer { expectedSectors = max(expectedSectors, written) }
+    return isComplete && expectedSectors >= written
+  }
+
+  /// Parses `block_rq_complete: 7,0 WS () 2048 + 8 [0]`. Returns nil for a report of lost events.
+  static func bytes(ofEvent line: Substring) -> Range<UInt64>? {
+    let words = line.utf8.split(separator: UInt8(ascii: " ")).map(Substring.init)
+    guard let plus = words.firstIndex(of: "+"), plus > 0, plus + 1 < words.count,
+      let sector = UInt64(words[plus - 1]), let count = UInt32(words[plus + 1])
+    else { return nil }
+    // A flush has no sectors, and an invalid position.
+    if count == 0 { return 0..<0 }
+    return sector < 1 << 52 ? sector * 512..<(sector + UInt64(count)) * 512 : nil
+  }
+
+  private func nextLines() throws(Errno) -> [Substring] {
+    do {
+      return try pipe.read(128 << 10).text.split(byte: "\n")
+    } catch {
+      guard error == .wouldBlock else { throw error }
+      return []
+    }
+  }
+
+  private static func writtenSectors(in file: String) throws(Errno) -> UInt64 {
+    let fields = try Files.read(file).text.split(byte: " ")
+    guard fields.count > 6, let sectors = UInt64(fields[6]) else { throw .inputOutput }
+    return sectors
+  }
+}

@@ -1,0 +1,86 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A copy of a directory by `cp`. Large files are copied in advance, and those that have not
+/// changed since then are not copied again.
+struct DirectoryCopy: VolumeCopy {
+  private let source: String
+  private let target: String
+  /// The directory of the advance copies, which are named after their `LargeFile.version`.
+  private let work: String
+
+  private struct LargeFile {
+    /// The inode, the time of its last change and the size.
+    let version: String
+    let path: String
+  }
+
+  private static let timeout = Duration.seconds(3600)
+  /// With `--archive` alone, cp ignores extended attributes that it cannot copy.
+  private static let flags = ["--archive", "--preserve=xattr", "--reflink=auto"]
+
+  init(of source: String, to target: String, work: String) {
+    (self.source, self.target, self.work) = (source, target, work)
+  }
+
+  func copyWhileRunning() throws(HostFailure) {
+    // A file that changed within the resolution of the clock can change again without a new time.
+    // find can fail in a tree that is changing.
+    let tests = ["-not", "-newerct", "2 seconds ago"]
+    guard let files = try? largeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
+    else { return }
+    // A write to a mapped page sets the file's time only if the page is clean.
+    try trying(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
+    for file in files {
+      // A file that was removed or cannot be read is left to the last step.
+      try? copyInAdvance(file)
+    }
+  }
+
+  func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
+    for file in try largeFiles(timeout: deadline - Machine.now())
+    where Files.exists("\(work)/\(file.version)") {
+      try trying(to: "create \(target)") { () throws(Errno) in
+        try Files.makeFolders(Files.folder(of: "\(target)/\(file.path)"))
+        try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
+      }
+    }
+    try trying(to: "remove \(work)") { () throws(Errno) in try Files.removeTree(work) }
+    try VolumeProgram("cp").run(
+      Self.flags + ["--update", "--one-file-system", "--no-target-directory", source, target],
+      timeout: deadline - Machine.now())
+  }
+
+  func finish() {}
+
+  /// A running pod can replace any part of the path by a link, so cp gets the opened file.
+  private func copyInAdvance(_ file: LargeFile) throws {
+    let opened = try Files.locate(file.path, in: Files.open(source, [.read, .folder]), .beneath)
+    defer { extendLifetime(opened) }
+    let status = try opened.status()
+    guard status.kind == .file, file.version.hasPrefix(bytes: "\(status.inode)_") else { return }
+    try Files.requireSpace(status.allocatedBytes, for: work)
+    let (path, partial) = ("/proc/\(Machine.processID)/fd/\(opened.rawValue)", work + "/partial")
+    try Files.removeTree(partial)
+    try VolumeProgram("cp").run(
+      Self.flags + ["--dereference", path, partial], timeout: Self.timeout)
+    try Files.rename(partial, to: "\(work)/\(file.version)")
+  }
+
+  /// Omits files with several names, and names that are not UTF-8.
+  private func largeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
+    -> [LargeFile]
+  {
+    let list = work + "/list"
+    try VolumeProgram("find").run(
+      [source, "-ignore_readdir_race", "-xdev", "-type", "f", "-links", "1", "-size", "+1M"] + tests
+        + ["-fprintf", list, #"%i_%C@_%s %P\0"#], timeout: timeout)
+    let lines = try trying(to: "read \(list)") { () throws(Errno) in try Files.read(list) }
+    return lines.array.split(separator: 0).compactMap { line in
+      Bytes(Array(line)).utf8?.split(atFirst: " ").map {
+        LargeFile(version: String($0.before), path: String($0.after))
+      }
+    }
+  }
+}

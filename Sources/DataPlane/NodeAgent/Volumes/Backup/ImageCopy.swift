@@ -1,0 +1,117 @@
+import Base
+import Linux
+import NodeAgentCore
+
+/// A copy of a mounted `VolumeImage`. It copies the used blocks, and then the blocks that were
+/// written meanwhile, until no write is left. The result equals the image at one point in time.
+final class ImageCopy: VolumeCopy {
+  private let original: VolumeImage
+  private let copy: VolumeImage
+  /// It keeps the file system mounted, so that nothing writes to the image except the device.
+  private let root: FileDescriptor
+  private let source: FileDescriptor
+  private let target: FileDescriptor
+  private let sizeBytes: UInt64
+  private var trace: BlockWriteTrace?
+  private var pending: BlockSet
+  /// Whether `pending` is incomplete, so that all used blocks must be copied.
+  private var needsFullCopy = true
+  private var isTargetEmpty = true
+
+  private static let passesMax = 8
+  private static let stepBytes: UInt64 = 16 << 20
+  /// A pass that copies less than this is short enough for a freeze.
+  private static let smallPassBytes: UInt64 = 4 << 20
+  /// tar can archive longer paths, but not extract them.
+  private static let pathBytesMax = 4000
+  private static let zeros = Bytes([UInt8](repeating: 0, count: Int(BlockSet.blockBytes) * 64))
+
+  /// Throws if the volume has no image, or if the kernel cannot report the writes to it.
+  init(of original: VolumeImage, to copy: VolumeImage, tracing: TraceDirectory) throws {
+    let root = try Files.open(original.mountPoint, [.read, .folder])
+    guard original.isMounted, let device = try original.loopDevice()?.removingPrefix("/dev/") else {
+      throw Errno.notFound
+    }
+    _ = try root.freeExtents()
+    let source = try Files.open(original.file, .read)
+    let target = try Files.open(copy.file, [.write, .create, .exclusive])
+    let size = try source.status().size
+    try target.truncate(to: size)
+    trace = try BlockWriteTrace(device: device, in: tracing)
+    (self.original, self.copy, sizeBytes, pending) = (original, copy, size, .init(sizeBytes: size))
+    self.root = root
+    self.source = source
+    self.target = target
+  }
+
+  func copyWhileRunning() throws(HostFailure) {
+    try trying(to: "copy \(original.file)") { () throws(Errno) in
+      var previous = UInt64.max
+      for _ in 0..<Self.passesMax {
+        try Files.syncFileSystem(of: root.procPath)
+        let bytes = try copyPending(deadline: nil)
+        // Otherwise, the last sync would wait for these writes while the pods are frozen.
+        try target.syncData()
+        guard bytes > Self.smallPassBytes, bytes < previous else { return }
+        previous = bytes
+      }
+    }
+  }
+
+  func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
+    try trying(to: "copy \(original.file)") { () throws(Errno) in
+      try Files.syncFileSystem(of: root.procPath)
+      // The file system itself can still write, for example to clear its journal.
+      while try copyPending(deadline: deadline) > 0 {}
+    }
+    guard (try? source.status().size) == sizeBytes else {
+      throw HostFailure("the volume was expanded during the copy")
+    }
+  }
+
+  func finish() throws(HostFailure) {
+    trace = nil
+    try copy.mount()
+    let length = copy.mountPoint.utf8.count + Self.pathBytesMax
+    let tooLong = try VolumeProgram("find").run(
+      [copy.mountPoint, "-path", String(repeating: "?", count: length) + "*", "-print", "-quit"],
+      timeout: .seconds(3600))
+    guard tooLong.isEmpty else {
+      throw HostFailure("a path in the volume is longer than \(Self.pathBytesMax) bytes")
+    }
+  }
+
+  /// Returns the number of bytes that had to be copied.
+  private func copyPending(deadline: Instant?) throws(Errno) -> UInt64 {
+    try readTrace()
+    var blocks = exchange(&pending, with: BlockSet(sizeBytes: sizeBytes))
+    if exchange(&needsFullCopy, with: false) {
+      blocks = BlockSet(sizeBytes: sizeBytes, except: try root.freeExtents())
+    }
+    var (total, checked): (UInt64, UInt64) = (0, 0)
+    for range in blocks.ranges {
+      if total >= checked {
+        if let deadline, Machine.now() > deadline { throw .timedOut }
+        // A large backlog of writes would delay the pods' own syncs.
+        if deadline == nil { try target.syncData() }
+        checked = total + Self.stepBytes
+        try Files.requireSpace(Self.stepBytes, for: copy.file)
+        // The kernel's buffer is small.
+        try readTrace()
+      }
+      let bytes = try source.read(range.count, at: range.lowerBound)
+      guard bytes.count == range.count else { throw .inputOutput }
+      // Unused inode tables count as used blocks.
+      if !isTargetEmpty || bytes != Self.zeros.prefix(bytes.count) {
+        try target.write(bytes, at: range.lowerBound)
+      }
+      total += UInt64(bytes.count)
+    }
+    isTargetEmpty = false
+    return total
+  }
+
+  private func readTrace() throws(Errno) {
+    if try trace?.read({ pending.insert($0) }) != true { needsFullCopy = true }
+  }
+}
