@@ -154,8 +154,10 @@ class Machine:
         return self.run(other.run(f"keelson token create --roles {roles}"))
 
     def kubectl(self, *words, **options):
-        """Runs kubectl beside the machines, with this machine's kubeconfig."""
-        return lab.run(lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.disk}/kubeconfig", *words, **options).stdout
+        """Runs kubectl with this machine's kubeconfig: beside the machines, or in the network of a single-host cluster."""
+        is_single_host = "https://127.0.0.1:" in (self.disk / "kubeconfig").read_text() and not (self.disk / "servers.json").exists()
+        network = ["nsenter", f"--target={self.pid}", "--net"] if is_single_host else []
+        return lab.run(*network, lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.disk}/kubeconfig", *words, **options).stdout
 
     @contextlib.contextmanager
     def partitioned(self, others, directions=("input", "output")):
@@ -197,10 +199,11 @@ def swift_libraries():
 class Writer:
     """Makes ConfigMaps through the API's address, one after the other, from the start of a `with` block."""
 
-    def __init__(self, control):
+    def __init__(self, control, timeout=0.5):
+        self.timeout = timeout
         self.tls = ssl.create_default_context(cafile=control.disk / "pki/api-ca.crt")
         self.tls.load_cert_chain(*(control.disk / f"pki/api/kubernetes-admin.{kind}" for kind in ("crt", "key")))
-        self.acknowledged, self.is_over = {}, False
+        self.acknowledged, self.failures, self.is_over = {}, [], False
         self.thread = threading.Thread(target=self.write)
 
     def __enter__(self):
@@ -213,7 +216,7 @@ class Writer:
         self.thread.join()
 
     def write(self):
-        connection = http.client.HTTPSConnection(API_ADDRESS, 6443, context=self.tls, timeout=0.5)
+        connection = http.client.HTTPSConnection(API_ADDRESS, 6443, context=self.tls, timeout=self.timeout)
         while not self.is_over:
             name = f"w-{uuid.uuid4()}"
             try:
@@ -223,7 +226,10 @@ class Writer:
                 answer.read()
                 if answer.status == 201:
                     self.acknowledged[name] = time.monotonic()
-            except (OSError, http.client.HTTPException):
+                else:
+                    self.failures.append(answer.status)
+            except (OSError, http.client.HTTPException) as error:
+                self.failures.append(error)
                 connection.close()
             # This is the pace of the load.
             time.sleep(0.02)

@@ -2,6 +2,7 @@ import Base
 import ClusterCore
 import CommandKit
 import EtcdAPI
+import EventLoop
 import JSON
 import Linux
 import NodeAgentCore
@@ -122,6 +123,20 @@ struct HostStore {
 
   func hasHeartbeat(_ node: String) async throws -> Bool {
     try await client.get(NodeKeys(node: node).heartbeat) != nil
+  }
+
+  /// Waits until the node's heartbeat is renewed or expires. A new leader extends all leases, so a
+  /// host that is off can still have a heartbeat.
+  func isSendingHeartbeats(_ node: String, loop: EventLoop) async throws -> Bool {
+    var remaining = Int64.max
+    let deadline = Machine.now() + .seconds(30)
+    while let heartbeat = try await client.get(NodeKeys(node: node).heartbeat) {
+      let seconds = try await client.leaseTimeToLive(id: heartbeat.lease).ttl
+      if seconds > remaining || Machine.now() > deadline { return true }
+      remaining = seconds
+      try await loop.sleep(for: .milliseconds(200))
+    }
+    return false
   }
 
   /// Returns true if the Node exists, or if an agent is about to register it.

@@ -8,8 +8,8 @@ import Linux
 extension Command {
   public static let hosts = Command(
     CommandTable(
-      program: "keelson hosts", summary: "List the cluster's hosts, or remove a failed host.",
-      rows: [hostsList, hostsRemove, hostsReport], defaultVerb: "list"),
+      program: "keelson hosts", summary: "List or remove hosts, or move volumes between them.",
+      rows: [hostsList, hostsRemove, hostsMoveClaim, hostsReport], defaultVerb: "list"),
     name: "hosts")
 
   private static let hostsList = Command("list", summary: "List the hosts and their roles.") {
@@ -57,7 +57,9 @@ extension Command {
       if name != own.name { try plan.requireControlPlane() }
       let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
       let hosts = try await store.records().allHosts(historyIn: folder)
-      let isRunning = values.boolean("force") ? false : try await store.hasHeartbeat(name)
+      let isRunning =
+        values.boolean("force") || name == own.name
+        ? false : try await store.isSendingHeartbeats(name, loop: loop)
       let host = try planned {
         try HostRemovalPlan.record(named: name, in: hosts, own: own, isRunning: isRunning)
       }

@@ -63,6 +63,7 @@ private struct HostReset {
         try HostRemovalPlan.record(leaving: try plan.requireMembership().host, in: hosts)
       }
     }
+    if plan.membership != nil { folder.setUsed(true) }
     let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
     for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
       switch step {

@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
+import Crypto
 import Daemons
 import EventLoop
 import HTTP
@@ -31,6 +32,8 @@ struct ClusterStart {
   var isRestoring = false
   /// The new address or roles of a host in a multi-host cluster.
   var change = HostChangeOptions()
+  /// The control plane host of `keelson up --server`.
+  var server: IPv4Address?
 
   /// The free disk space that a new cluster requires.
   static let freeBytesMin: UInt64 = 512 << 20
@@ -44,6 +47,7 @@ struct ClusterStart {
   /// Continues the start after `preflight` and `takeLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
+    let apiAddress = try ClusterPlan.read(folder)?.membership?.apiAddress
     try await HostChangeRunner(start: self).run()
     if let problem = folder.registriesProblem {
       complain("Warning: every image pull will fail: \(problem)")
@@ -53,8 +57,16 @@ struct ClusterStart {
     let plan = try ClusterPlanning(folder: folder, options: options, steps: steps).plan(
       from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
-    for step in try planned(try observe(plan).steps) {
-      try await perform(step, from: earlier, to: plan)
+    if plan.membership != nil || isServiceStart { folder.setUsed(true) }
+    let clockProblem = clockProblem(plan)
+    var observed = try observe(plan)
+    observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
+    for step in try planned(observed.steps) {
+      do {
+        try await perform(step, from: earlier, to: plan)
+      } catch {
+        throw clockProblem ?? error
+      }
     }
     try markStoreCreated(plan)
     if discardedLogPosition != nil, waits { try ClusterFiles(folder: folder).write() }
@@ -119,6 +131,20 @@ struct ClusterStart {
   }
 
   // MARK: - Preflight checks
+
+  /// Returns an error if other hosts cannot accept this host's certificates because of its clock.
+  /// The start continues, because the clock may be corrected soon after a boot.
+  private func clockProblem(_ plan: ClusterPlan) -> CommandError? {
+    guard plan.membership != nil,
+      let pem = try? Files.read(plan.trusted(.storeNodes, in: folder)),
+      let created = try? Certificate.all(inPEM: pem).map(\.lifetime.start).min(),
+      case let now = Machine.wallTime(), now < created
+    else { return nil }
+    return CommandError(
+      "this host's clock (\(now.rfc3339)) is earlier than the creation of the cluster's CA "
+        + "(\(created.rfc3339)), so no certificate is valid here",
+      advice: "correct the clock, then run the command again")
+  }
 
   private func checkSchedulerFile() throws {
     guard Files.exists(folder.schedulerFile) else { return }

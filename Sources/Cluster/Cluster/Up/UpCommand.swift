@@ -49,7 +49,8 @@ extension Command {
       onLoop { loop in
         let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
-        let start = ClusterStart(
+        if values.isGiven("pid-file") { try folder.requireClusterAtBoot() }
+        var start = ClusterStart(
           folder: folder, loop: loop, options: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
           discardedLogPosition: values.givenText("discard-log-from"),
@@ -68,7 +69,7 @@ extension Command {
           throw BadFlag("--ingress cannot be combined with --no-wait")
         }
         if values.boolean("ignore-restore") { try folder.ignoreRestore() }
-        try await Reconnection(directory: folder, loop: loop).run(values, start: start)
+        try await Reconnection(directory: folder, loop: loop).run(values, start: &start)
         let plan = try await start.run()
         try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
         if let users {
@@ -121,7 +122,9 @@ extension Command {
       }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
       try stop.run()
-      if values.boolean("purge") { try stop.purge(namedAs: clusterPath(values)) }
+      guard values.boolean("purge") else { return 0 }
+      try stop.purge(namedAs: clusterPath(values))
+      folder.setUsed(false)
       return 0
     }
   }

@@ -68,7 +68,8 @@ public enum HostRemovalPlan {
     return "Warning: the data of these PersistentVolumes is on \(host.name): "
       + volumes.prefix(5).joined(separator: ", ") + more
       + ". Pods that use them stay pending until a host of that name joins with the data. If the "
-      + "data is lost, delete their claims ('kubectl get pv' lists them)."
+      + "data is lost, restore their claims with 'keelson restore --claim', or delete them "
+      + "('kubectl get pv' lists them)."
   }
 
   private static func removable(_ name: String, in list: HostList) throws(LifecycleError) -> Host {

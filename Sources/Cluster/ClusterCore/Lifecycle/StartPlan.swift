@@ -18,6 +18,8 @@ public struct StartPlan: Hashable, Sendable {
   public var hadMemberData = false
   /// Whether components that are already running are restarted.
   public var restarts = false
+  /// Whether this start has changed the API virtual IP.
+  public var hasNewAPIAddress = false
   /// Whether the start ends only after every process is ready.
   public var waits = true
 
@@ -60,7 +62,9 @@ public struct StartPlan: Hashable, Sendable {
     steps.append(.startSupervisor)
     if restarts { steps.append(.restartComponents) }
     guard waits else { return steps }
-    return steps + [.awaitProcesses] + announcementSteps + [.updateNode, .checkPodNetwork]
+    steps += [.awaitProcesses] + announcementSteps + [.updateNode]
+    // The Service "kubernetes" may have the old address until all control plane hosts have changed.
+    return hasNewAPIAddress ? steps : steps + [.checkPodNetwork]
   }
 
   private func membershipSteps() throws(LifecycleError) -> [Step] {

@@ -2,7 +2,9 @@ import Base
 import ClusterCore
 import CommandKit
 import EventLoop
+import JSON
 import Linux
+import NodeNetworkCore
 import StoreClient
 
 /// Connects a host to its cluster's current servers, for example after a restore on another host.
@@ -14,8 +16,9 @@ struct Reconnection {
 
   private var client: BootstrapClient { BootstrapClient(folder: directory, loop: loop) }
 
-  /// Implements `keelson up --server`. Pods keep running unless the host's member is outdated.
-  func run(_ values: FlagValues, start: ClusterStart) async throws {
+  /// Implements `keelson up --server`. Pods keep running unless the host's member or its overlay is
+  /// outdated. The start gets the server's API virtual IP.
+  func run(_ values: FlagValues, start: inout ClusterStart) async throws {
     guard values.isGiven("server") else { return }
     let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })
     var plan = try ClusterPlan.existing(in: directory)
@@ -25,8 +28,13 @@ struct Reconnection {
     guard address != own.address else {
       throw CommandError("--server \(server) is this host", advice: "omit the flag")
     }
-    try await fetchServers(from: address, plan)
+    let response = try await fetchServers(from: address, plan)
+    try adoptOverlay(in: response, steps: start.steps)
     plan = try ClusterPlan.existing(in: directory)
+    start.server = address
+    if let api = response["api"], start.change.apiAddress == nil {
+      start.change.apiAddress = .some(api["address"]?.string.flatMap { IPv4Address($0) })
+    }
     start.steps.done("cluster", "verified the control plane host \(address) against the CA")
     for step in ReconnectionPlan.steps(member: try await member(of: plan, start: start)) {
       switch step {
@@ -69,11 +77,29 @@ struct Reconnection {
     return .seconds(3)
   }
 
+  /// The interfaces of running pods have the MTU of the old overlay, so the host is stopped.
+  private func adoptOverlay(in response: JSONValue, steps: Steps) throws {
+    var plan = try ClusterPlan.existing(in: directory)
+    guard let overlay = response["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
+      overlay != plan.network.overlay
+    else { return }
+    let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
+    plan.network.overlay = overlay
+    if let problem = plan.routingProblems.first { throw problem }
+    try stop.run()
+    try Files.replace(directory.clusterFile, with: plan.encoded)
+    steps.done("overlay", "changed to \(overlay.rawValue)")
+  }
+
   /// A certificate renewal returns the server list, and registers a node that the store lacks. The
   /// server's CAs replace this host's, whose generation may come from an abandoned store.
-  private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws {
+  @discardableResult
+  private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws
+    -> JSONValue
+  {
     do {
-      _ = try await client.renew(plan.withOnlyServer(at: address), replacesAuthorities: true)
+      return try await client.renew(plan.withOnlyServer(at: address), replacesAuthorities: true)
+        .response
     } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
       throw CommandError(
         "cannot authenticate with \(address): it belongs to another cluster, or the CAs were "

@@ -2,15 +2,20 @@ import Base
 import ClusterCore
 import CommandKit
 
-/// The flags of `up` that change the address or the roles of a host in a multi-host cluster.
+/// The flags of `up` that change the addresses or the roles of a host in a multi-host cluster.
 struct HostChangeOptions {
   private(set) var address: IPv4Address?
   private(set) var roles: HostRoles?
   private(set) var token: JoinToken?
+  /// The new API virtual IP. The inner nil stands for none.
+  var apiAddress: IPv4Address??
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "address", .text, help: "new IPv4 address of this host in a multi-host cluster")
+    flags.declare(
+      "api-address", .text,
+      help: "new virtual IP of the API server in a multi-host cluster, or \"none\"")
     flags.declare(
       "roles", .text,
       help: "new roles of this host in a multi-host cluster: \"all\", or a comma-separated list "
@@ -28,6 +33,10 @@ struct HostChangeOptions {
     // An environment variable that was meant for `init` or `join` must not change the host.
     func isOnCommandLine(_ name: String) -> Bool { values.source(of: name) == .commandLine }
     if isOnCommandLine("address") { address = try values.address("address") }
+    if isOnCommandLine("api-address") {
+      let isNone = values.text("api-address") == "none"
+      apiAddress = .some(isNone ? nil : try values.address("api-address"))
+    }
     if isOnCommandLine("roles") { roles = try values.roles() }
     guard isOnCommandLine("token") else { return }
     guard roles != nil else { throw BadFlag("--token requires --roles") }

@@ -2,6 +2,7 @@ import AddOnBundles
 import Base
 import ClusterCore
 import CommandKit
+import Daemons
 import EtcdAPI
 import EventLoop
 import JSON
@@ -21,13 +22,14 @@ struct HostChangeRunner {
   func run() async throws {
     var request = HostChange.Request(address: start.change.address, roles: start.change.roles)
     guard let plan = try ClusterPlan.read(folder), let membership = plan.membership else {
-      guard request != HostChange.Request() else { return }
+      guard request != HostChange.Request() || start.change.apiAddress != nil else { return }
       throw CommandError(
-        "--address and --roles require a host of a multi-host cluster",
+        "--address, --api-address and --roles require a host of a multi-host cluster",
         advice: "see 'keelson help host-changes'")
     }
     request.hasToken = start.change.token != nil
     request.forcesNewCluster = start.forcesNewCluster
+    request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true
     do {
       let steps = try HostChange.steps(for: request, try observe(plan, membership))
       try await perform(steps, on: plan)
@@ -51,6 +53,9 @@ struct HostChangeRunner {
         .includingMissing(membership.servers),
       addresses: all.filter { $0 == likely } + all.filter { $0 != likely })
     observed.reserved = plan.reservedAddresses
+    observed.hasMemberData = plan.members.contains {
+      MemberData(path: folder.data(of: $0.name)).exists
+    }
     observed.addOns = AddOnHost.enabled(plan, in: folder).map(\.host.addOn.name)
     for role in [HostRoles.store, .controlPlane]
     where Files.exists(Self.lastFile(of: role, membership.host, in: folder)) {
@@ -61,7 +66,9 @@ struct HostChangeRunner {
 
   private func perform(_ steps: [HostChange.Step], on plan: ClusterPlan) async throws {
     var record: Host?
-    for case .save(let host) in steps { try preflight(try changed(plan, to: host), from: plan) }
+    for case .save(let host) in steps {
+      try await preflight(try changed(plan, to: host), from: plan)
+    }
     for step in steps {
       switch step {
       case .requestUpdate(let host): record = try await requestUpdate(to: host, plan)
@@ -81,20 +88,38 @@ struct HostChangeRunner {
   private func changed(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.take(api: plan.membership?.api)
+    if let address = start.change.apiAddress { membership.apiAddress = address }
     membership.servers = plan.membership?.servers ?? HostList()
     var changed = plan
     changed.place(membership)
     return changed
   }
 
-  private func preflight(_ new: ClusterPlan, from old: ClusterPlan) throws {
-    let peer = new.others(with: .controlPlane).first?.address
-    try HostPreflight(plan: new, folder: folder).run(towards: peer, changing: old)
+  private func preflight(_ new: ClusterPlan, from old: ClusterPlan) async throws {
+    let preflight = HostPreflight(plan: new, folder: folder)
+    // While all hosts move to another subnet, some of them are listed with their old addresses.
+    let peers = start.forcesNewCluster ? [] : new.others(with: .controlPlane).map(\.address)
+    let peer = try peers.first { try preflight.routerProblems($0).isEmpty } ?? peers.first
+    try preflight.run(towards: peer, changing: old)
+    guard let membership = new.membership, let address = HeldAddress(membership)?.address,
+      address != old.membership?.apiAddress
+    else { return }
+    try BalancerFlags.checkPool(of: new)
+    // Another control plane host may have the new address already.
+    let probe = APIAddressProbe(plan: new, directory: folder, loop: loop)
+    guard await probe.status(of: "/livez", at: address, timeout: .seconds(2)) == nil,
+      try !AddressConflictDetector.used(among: [address], onLinkOf: membership.host.address).isEmpty
+    else { return }
+    throw CommandError(
+      "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
   private func report(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
     start.steps.done("host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
-    if !isRegistered {
+    if let address = start.change.apiAddress, address != old.membership?.apiAddress {
+      start.steps.done("API virtual IP", address.map { "\($0)" } ?? "none")
+    }
+    if !isRegistered, start.server == nil {
       start.steps.done("", "on every other host, run: keelson up --server \(host.address)")
     }
     if host.address != old.membership?.host.address { reportAddOns(of: old) }

@@ -28,6 +28,11 @@ extension HostStore {
     if dropped.contains(.node), wanted.generation <= current.generation {
       try await checkUnused(node: wanted.name)
     }
+    if wanted.roles.subtracting(current.roles).contains(.store),
+      wanted.generation <= current.generation
+    {
+      try await requireAllMembers(StoreAccess(plan: plan, folder: folder, loop: loop))
+    }
     if current.roles.contains(.store) { try await changeMember(of: current, to: wanted) }
     if dropped.contains(.controlPlane) {
       try await ControlPlaneLabel(loop: loop)
@@ -50,6 +55,15 @@ extension HostStore {
       throw CommandError(
         "cannot change the store member of \(current.name): \(error)",
         advice: "start or remove the failed store hosts, then run the command again")
+    }
+  }
+
+  /// The store adds no member while another one is down.
+  private func requireAllMembers(_ access: StoreAccess) async throws {
+    for member in try await client.memberList().members where !member.clientURLs.isEmpty {
+      let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))
+      guard (try? await store.closing { try await store.client.status() }) == nil else { continue }
+      throw HostChangeError.memberDown(member.name)
     }
   }
 

@@ -3,13 +3,13 @@ import EventLoop
 import Linux
 import Netlink
 
-/// Detects by ARP whether another host on the link has an IPv4 address (RFC 5227).
+/// Detects by ARP whether another host on the link has one of some IPv4 addresses (RFC 5227).
 final class AddressConflictDetector: EventSource {
   let link: NetworkLink
-  private let address: [UInt8]
+  private let addresses: Set<IPv4Address>
   private let loop: EventLoop
   private let socket: FrameSocket
-  private let onConflict: () -> Void
+  private let onConflict: (IPv4Address) -> Void
 
   /// The EtherType of ARP, followed by the hardware and protocol types and their address lengths.
   private static let header: [UInt8] = [8, 6, 0, 1, 8, 0, 6, 4]
@@ -17,23 +17,45 @@ final class AddressConflictDetector: EventSource {
 
   /// `link` must be an Ethernet interface. The loop keeps the detector until `close`.
   init(
-    _ address: IPv4Address, on link: NetworkLink, loop: EventLoop,
-    onConflict: @escaping () -> Void
+    _ addresses: Set<IPv4Address>, on link: NetworkLink, loop: EventLoop,
+    onConflict: @escaping (IPv4Address) -> Void
   ) throws(Errno) {
     (self.link, self.loop, self.onConflict) = (link, loop, onConflict)
-    self.address = SocketHost.v4(address.bits).octets
+    self.addresses = addresses
     socket = try FrameSocket(link: link.index, type: 0x0806)
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  /// Sends an ARP probe. Its sender address is zero, so it changes no ARP cache.
+  /// Returns the addresses that other hosts have. Blocks for two seconds, which outlasts a move of
+  /// an address between two hosts.
+  static func used(among addresses: Set<IPv4Address>, onLinkOf own: IPv4Address) throws
+    -> Set<IPv4Address>
+  {
+    guard !addresses.isEmpty, case let link = try NetworkLink.with(own),
+      link.hardwareAddress.count == 6
+    else { return [] }
+    let loop = try EventLoop()
+    var used: Set<IPv4Address> = []
+    let detector = try AddressConflictDetector(addresses, on: link, loop: loop) { used.insert($0) }
+    defer { detector.close() }
+    for _ in 0..<8 where used != addresses {
+      detector.probe()
+      _ = loop.run(atMost: .milliseconds(250)) { used == addresses }
+    }
+    return used
+  }
+
+  /// Sends ARP probes. Their sender address is zero, so they change no ARP cache.
   func probe() {
     let (broadcast, request) = ([UInt8](repeating: 255, count: 6), [UInt8]([0, 1]))
     let zeros = [UInt8](repeating: 0, count: 10)
     let own = link.hardwareAddress
-    // The next tick sends another probe.
-    try? socket.send(
-      Bytes(Array([broadcast, own, Self.header, request, own, zeros, address].joined())))
+    for address in addresses {
+      let target = SocketHost.v4(address.bits).octets
+      // The next tick sends another probe.
+      try? socket.send(
+        Bytes(Array([broadcast, own, Self.header, request, own, zeros, target].joined())))
+    }
   }
 
   func close() { loop.deregister(socket.rawValue) }
@@ -43,9 +65,21 @@ final class AddressConflictDetector: EventSource {
       // Either no frame is waiting, or the link is down.
       guard let frame = try? socket.receive().array else { return }
       guard frame.count >= 42, frame[12..<20].elementsEqual(Self.header),
-        frame[28..<32].elementsEqual(address), !frame[22..<28].elementsEqual(link.hardwareAddress)
+        !frame[22..<28].elementsEqual(link.hardwareAddress)
       else { continue }
-      onConflict()
+      let sender = IPv4Address(bits: frame[28..<32].reduce(0) { $0 << 8 | UInt32($1) })
+      if addresses.contains(sender) { onConflict(sender) }
     }
+  }
+}
+
+extension NetworkLink {
+  /// Returns the interface that has an address.
+  static func with(_ address: IPv4Address) throws(Errno) -> NetworkLink {
+    var kernel = try NetlinkSocket(.route)
+    guard let entry = try kernel.addresses(.v4).first(where: { $0.address == .v4(address) }) else {
+      throw .addressUnavailable
+    }
+    return try kernel.answer(to: NetworkLink.find(index: entry.linkIndex), NetworkLink.init)
   }
 }

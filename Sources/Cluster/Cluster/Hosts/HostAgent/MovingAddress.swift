@@ -24,11 +24,7 @@ struct HeldAddress {
   }
 
   /// Returns the interface that has the host's own address.
-  func link() throws(Errno) -> NetworkLink {
-    guard let index = try entry(of: own)?.linkIndex else { throw .addressUnavailable }
-    var kernel = try NetlinkSocket(.route)
-    return try kernel.answer(to: NetworkLink.find(index: index), NetworkLink.init)
-  }
+  func link() throws(Errno) -> NetworkLink { try .with(own) }
 
   /// Adds the address to the host's interface if it is missing, and optionally announces it by ARP.
   func take(announces: Bool) throws(Errno) {
@@ -152,7 +148,8 @@ final class MovingAddress {
       if link.index == current?.index, link.hardwareAddress == current?.hardwareAddress { return }
       detector.take()?.close()
       guard link.hardwareAddress.count == 6 else { return }
-      detector = try AddressConflictDetector(held.address, on: link, loop: loop) { [weak self] in
+      detector = try AddressConflictDetector([held.address], on: link, loop: loop) {
+        [weak self] _ in
         self?.election.observeOtherHolder(now: Machine.now())
       }
       detectorFailure = nil

@@ -29,9 +29,7 @@ struct BootstrapClient {
   /// Fetches the CA without believing anybody, and takes it only if the token pins it. Nothing
   /// secret is sent before that.
   func discover(at name: String, for token: JoinToken) async throws -> Pinned {
-    var anybody = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
-    anybody.verification = .none
-    let answer = try await send(.discover, [:], to: name, try TLSContext(anybody))
+    let answer = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     let offered = try Certificate.all(inPEM: Bytes(answer["authorities"]?.string ?? ""))
     guard let authority = offered.first(where: { token.pins(fingerprint: $0.fingerprint) }),
       let address = answer["address"]?.string.flatMap({ IPv4Address($0) })
@@ -58,9 +56,7 @@ struct BootstrapClient {
 
   /// Returns the address of the control plane host that responds at `name`. It is not verified.
   func address(of name: String) async throws -> IPv4Address {
-    var unverified = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
-    unverified.verification = .none
-    let response = try await send(.discover, [:], to: name, try TLSContext(unverified))
+    let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     guard let address = response["address"]?.string.flatMap({ IPv4Address($0) }) else {
       throw CommandError("\(name) is not a control plane host")
     }
@@ -83,7 +79,14 @@ struct BootstrapClient {
   // MARK: - With the host's certificate
 
   /// Replaces all of the host's certificates and their key, and returns their number.
-  func renew(_ plan: ClusterPlan, replacesAuthorities: Bool = false) async throws -> Int {
+  func renew(_ plan: ClusterPlan) async throws -> Int {
+    try await renew(plan, replacesAuthorities: false).count
+  }
+
+  /// Returns the number of new certificates, and the response.
+  func renew(_ plan: ClusterPlan, replacesAuthorities: Bool) async throws -> (
+    count: Int, response: JSONValue
+  ) {
     let key = try PrivateKey.generate()
     let host = try plan.requireMembership().host
     let credentials = try await ask(
@@ -91,7 +94,7 @@ struct BootstrapClient {
     if replacesAuthorities {
       try SharedAuthorities(credentials["authorities"])?.keep(in: folder, replacesNewer: true)
     }
-    return try keep(credentials, for: key, of: plan)
+    return (try keep(credentials, for: key, of: plan), credentials)
   }
 
   /// Returns the versions of the control hosts that answer.
@@ -158,6 +161,25 @@ struct BootstrapClient {
     try await send(.restored, body, to: "\(address)", try hostTLS(plan, verifiesServer: false))
   }
 
+  /// Returns true if a control plane host of this cluster has none of this host's CAs, so that the
+  /// two cannot authenticate each other. The response is not verified.
+  func hasOtherAuthorities(at address: IPv4Address, _ plan: ClusterPlan) async throws -> Bool {
+    guard
+      let response = try? await send(
+        .discover, [:], to: "\(address)", try Self.unverifiedTLS(), connectTimeout: .seconds(1)),
+      response["cluster"]?.string == plan.token,
+      let offered = try? Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
+    else { return false }
+    let own = try Certificate.all(inPEM: Files.read(plan.trusted(.storeNodes, in: folder)))
+    return Set(offered.map(\.fingerprint)).isDisjoint(with: own.map(\.fingerprint))
+  }
+
+  private static func unverifiedTLS() throws -> TLSContext {
+    var settings = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    settings.verification = .none
+    return try TLSContext(settings)
+  }
+
   private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
     try PKIDirectory(cluster: folder).finishReplacement(of: Leaf.hostFile)
     let own = TLSCredentials(
@@ -190,14 +212,16 @@ struct BootstrapClient {
   }
 
   private func send(
-    _ call: BootstrapCall, _ body: JSONValue, to host: String, _ tls: TLSContext
+    _ call: BootstrapCall, _ body: JSONValue, to host: String, _ tls: TLSContext,
+    connectTimeout: Duration? = nil
   ) async throws -> JSONValue {
     let place = "\(host):\(Membership.keeperPort)"
     // Looking a name up blocks.
     let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
     // `up` makes the call `registration` while the cluster may be down.
-    settings.connectTimeout = .seconds(call == .registration || call == .restored ? 1 : 3)
+    settings.connectTimeout =
+      connectTimeout ?? .seconds(call == .registration || call == .restored ? 1 : 3)
     let response: HTTPResponse
     do {
       response = try await HTTPClient(loop: loop, settings: settings).send(

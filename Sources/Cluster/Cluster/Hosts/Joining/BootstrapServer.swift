@@ -91,7 +91,7 @@ struct BootstrapServer: Sendable {
         return [
           "authorities": .string(try Files.read(plan.trusted(.storeNodes, in: folder)).text),
           "address": .string("\(membership.host.address)"),
-          "version": .string(ProductVersion.text),
+          "version": .string(ProductVersion.text), "cluster": .string(plan.token),
           "time": .number(JSONNumber(Machine.wallTime().milliseconds)),
         ]
       case .settings:
@@ -302,6 +302,8 @@ struct BootstrapServer: Sendable {
     credentials["leaves"] = .object(leaves)
     credentials["authorities"] = authorities.json
     credentials["servers"] = hostList.servers.json
+    credentials["api"] = membership.api
+    credentials["overlay"] = .string(own.network.overlay.rawValue)
     return credentials
   }
 

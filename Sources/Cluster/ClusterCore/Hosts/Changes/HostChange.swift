@@ -11,6 +11,7 @@ public enum HostChange {
     public var roles: HostRoles?
     public var hasToken = false
     public var forcesNewCluster = false
+    public var changesAPIAddress = false
 
     public init(address: IPv4Address? = nil, roles: HostRoles? = nil) {
       (self.address, self.roles) = (address, roles)
@@ -28,6 +29,8 @@ public enum HostChange {
     /// The roles of which the host has keys or data.
     public var rolesWithFiles: HostRoles = []
     public var addOns: [String] = []
+    /// False for a store host whose member has yet to be added again.
+    public var hasMemberData = true
 
     public init(host: Host, hosts: HostList, addresses: [IPv4Address]) {
       (self.host, self.hosts, self.addresses) = (host, hosts, addresses)
@@ -76,7 +79,7 @@ public enum HostChange {
         // The store is down until this host starts, so its host agent updates the record then.
         new.generation = max(old.generation, record.generation) + 1
       }
-    } else {
+    } else if !request.changesAPIAddress {
       return steps
     }
     let dropped = old.roles.subtracting(new.roles)
@@ -107,7 +110,7 @@ public enum HostChange {
     if new.roles.contains(.store) {
       let others =
         request.forcesNewCluster ? 0 : servers.hosts(with: .store, beside: new.name).count
-      if others == 1 { throw .twoMembers }
+      if others == 1, observed.hasMemberData { throw .twoMembers }
       if others == 0 {
         guard new.roles.contains(.controlPlane) else { throw .onlyMemberWithoutControlPlane }
         return nil

@@ -15,6 +15,7 @@ public enum HostChangeError: Error, Hashable, Sendable, CustomStringConvertible 
   case nodeRoleFirst(HostRoles)
   case addOnsEnabled([String])
   case lastHost(HostRoles)
+  case memberDown(String)
   case notRegistered(String)
   case podsRunning(node: String, [String])
   case volumesInUse([String])
@@ -42,6 +43,7 @@ public enum HostChangeError: Error, Hashable, Sendable, CustomStringConvertible 
     case .addOnsEnabled(let names):
       "cannot remove the control-plane role: this host runs the add-ons \(names.abbreviated)"
     case .lastHost(let role): "cannot remove the role \(role): no other host has it"
+    case .memberDown(let name): "cannot add the store role: the store member \(name) is down"
     case .notRegistered(let name): "the host \(name) is not registered in the cluster"
     case .podsRunning(_, let pods):
       "cannot remove the node role: the node still has the pods \(pods.abbreviated)"
@@ -74,9 +76,10 @@ public enum HostChangeError: Error, Hashable, Sendable, CustomStringConvertible 
     case .nodeRoleFirst(let roles): "first run 'keelson up --roles \(roles.union(.node))'"
     case .addOnsEnabled: "disable them first; see 'keelson help addons'"
     case .lastHost: "first give that role to another host"
+    case .memberDown: "start or remove its host first; see 'keelson status'"
     case .notRegistered: "run 'keelson up' without flags first"
     case .podsRunning(let node, _): "run 'kubectl drain \(node) --ignore-daemonsets' first"
-    case .volumesInUse: "move the data and delete these PVCs first"
+    case .volumesInUse: "move these PVCs with 'keelson hosts move-claim', or delete them"
     }
   }
 }

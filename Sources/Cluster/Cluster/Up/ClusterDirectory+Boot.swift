@@ -1,0 +1,26 @@
+import Base
+import CommandKit
+import Linux
+
+/// The rule that a service manager creates a cluster only on a host that has had none.
+extension ClusterDirectory {
+  /// It is next to the directory, so that it outlasts a reset and the loss of the directory's disk.
+  private var usedMarker: String { path + ".used" }
+
+  func setUsed(_ isUsed: Bool) {
+    let text = "This file keeps the keelson service from creating a new cluster in \(path).\n"
+    // A user without root may not be able to write to the parent directory.
+    try? isUsed ? Files.update(usedMarker, to: Bytes(text)) : Files.removeTree(usedMarker)
+  }
+
+  /// Throws if the directory has lost its cluster. The service then waits, as a kubelet does.
+  func requireClusterAtBoot() throws {
+    guard !Files.exists(clusterFile) else { return }
+    try MountTable.requireMounted(path, for: "create a cluster in")
+    guard Files.exists(usedMarker) else { return }
+    throw CommandError(
+      "\(path) no longer contains this host's cluster, and the service does not create a new one",
+      advice: "mount the disk that has the directory, or run 'keelson join', 'keelson restore', "
+        + "'keelson init' or 'keelson up'")
+  }
+}

@@ -1,0 +1,25 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// The checks that keep files off the root file system while their own one is not mounted.
+enum MountTable {
+  /// Throws if /etc/fstab has a file system for the path that is not mounted.
+  static func requireMounted(_ path: String, for operation: String) throws {
+    let table = FileSystemTable((try? Files.read("/etc/fstab").text) ?? "")
+    let expected = try [path, resolvedFolder(path)].flatMap(table.mountPoints(containing:))
+    guard let missing = try expected.first(where: { try !Mounts.isMountPoint(resolvedFolder($0)) })
+    else { return }
+    throw CommandError(
+      "cannot \(operation) \(path): \(missing) is in /etc/fstab, but is not mounted",
+      advice: "run 'mount \(missing.shellWord)'")
+  }
+
+  /// Returns the mount point that contains a path, which need not exist.
+  static func mountPoint(of path: String) throws -> String {
+    var names = try resolvedFolder(path).split(byte: "/").map { "/" + $0 }
+    while !names.isEmpty, !Mounts.isMountPoint(names.joined()) { names.removeLast() }
+    return names.isEmpty ? "/" : names.joined()
+  }
+}
