@@ -77,7 +77,7 @@ struct HostListRestore {
       let node = pod.json["spec"]?["nodeName"]?.string ?? ""
       return !node.isEmpty && !nodes.contains(node)
     }
-    for pod in orphans { try await access.forceDelete(pod: pod) }
+    for pod in orphans { try await access.delete(pod: pod, graceSeconds: 0) }
     if !orphans.isEmpty { start.steps.done("pods", "deleted \(orphans.count) on removed Nodes") }
   }
 

@@ -13,7 +13,7 @@ extension Command {
       "passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
     flags.declare(
       "yes", letter: "y", .boolean,
-      help: "replace the data of the cluster on this host without asking for confirmation")
+      help: "replace the data of the cluster or of a PVC without asking for confirmation")
     flags.declare(
       "force", .boolean, help: "restore even if the old store or control plane hosts still respond")
     flags.declare("name", .text, help: "name of a new host and its Node (default: the hostname)")
@@ -31,6 +31,10 @@ extension Command {
       help: "virtual IP for the API server on a new host, or \"none\" (default: the old one, if it "
         + "is in this host's subnet)")
     flags.declare(
+      "overlay", .text,
+      help: "encapsulation of pod traffic on a new host: none, vxlan, ipip or wireguard (default: "
+        + "that of the backup)")
+    flags.declare(
       "allow-unencrypted", .boolean,
       help: "restore a backup from a host without a store member, without encrypting the store")
     flags.declare(
@@ -38,6 +42,7 @@ extension Command {
       help: "only test the backup in an isolated network, without changing this host or its cluster"
     )
     VolumeRestore.declareFlags(in: &flags)
+    ClaimRestore.declareFlags(in: &flags)
     S3Flags.declare(in: &flags)
     return flags
   } run: { flags, arguments in
@@ -46,6 +51,7 @@ extension Command {
         guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
         let steps = Steps()
         let directory = try ClusterDirectory(clusterPath(values))
+        let claims = try ClaimRestore(values)
         let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
         if values.boolean("rehearse") {
           let result = try RehearsalProcess.run(source, printsSteps: true)
@@ -57,6 +63,10 @@ extension Command {
         steps.done(
           "backup",
           "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
+        if let claims {
+          try await claims.run(from: archive, in: directory, loop: loop, steps: steps)
+          return 0
+        }
         let volumes = try VolumeRestore.index(of: archive, ifSelectedBy: values)
         var restore = ClusterRestore(
           archive: archive, values: values, directory: directory, loop: loop, steps: steps)
@@ -98,7 +108,9 @@ extension RestoreTarget {
       lines += ["On each of the hosts \(servers.joined(separator: ", ")), run:", command]
       lines += ["If one of them no longer exists:", "  keelson hosts remove NAME"]
     }
-    if others.count > servers.count {
+    if others.count > servers.count, plan.network.overlay != source.network.overlay {
+      lines += ["On each worker node, to change its overlay and restart its pods, run:", command]
+    } else if others.count > servers.count {
       lines += ["On each worker node that does not reconnect within 30 seconds, run:", command]
     }
     return lines

@@ -9,9 +9,9 @@ import NetworkModel
 import Objects
 import Transport
 
-/// Downloads copies of volumes from one node agent, with the API server's kubelet client
-/// certificate. Every call blocks, so a slow disk slows the download down.
-struct AgentVolumeClient {
+/// A client that copies volumes from and to one node agent, with the API server's kubelet client
+/// certificate. Every call blocks, so a slow disk slows the transfer down.
+struct AgentVolumeClient: VolumeSource {
   private let loop: EventLoop
   private let client: HTTPClient
   private let server: HTTPClient.Server
@@ -49,8 +49,6 @@ struct AgentVolumeClient {
     _ = try next(of: response, within: Self.responseTimeout)
   }
 
-  /// Passes a tar archive of the volume to `write`. Returns the volumes in the archive, which also
-  /// has those that share a pod with this one.
   func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
     let deadline = Machine.now() + Self.copyTimeout
     while true {
@@ -75,20 +73,53 @@ struct AgentVolumeClient {
     }
   }
 
-  private func failure(_ status: StatusCode, _ response: Response) throws -> CommandError {
-    if status == .methodNotAllowed || status == .notFound {
+  /// Sends one of the node agent's requests that replace a volume, and returns the response.
+  @discardableResult
+  func send(_ action: String, volume: String, _ parameters: [String: String], body: Bytes = Bytes())
+    throws -> JSONValue?
+  {
+    var query = URLQuery()
+    for (name, value) in parameters { query.append(name, value) }
+    let result = Guarded<HTTPClient.Outcome?>(nil)
+    let request = HTTPClient.Request(
+      "POST", "/volumes/\(volume)/\(action)\(query.encoded)", body: body)
+    client.send(request, to: server, timeout: body.isEmpty ? .seconds(86_400) : Self.copyTimeout) {
+      outcome in result.with { $0 = outcome }
+    }
+    while !loop.run(atMost: Self.responseTimeout, until: { result.with { $0 != nil } }) {
+      try checkHealth()
+    }
+    switch result.with({ $0 }) ?? .failure(.timedOut) {
+    case .success(let response) where response.status == .ok:
+      return try? JSONValue(parsing: response.body)
+    case .success(let response): throw Self.failure(response.status, body: response.body)
+    case .failure(let error): throw Self.failure(error)
+    }
+  }
+
+  private static func failure(_ error: HTTPClientError) -> CommandError {
+    CommandError(
+      "the request to the node agent failed: \(error)", advice: "check that the node is running")
+  }
+
+  private static func failure(_ status: StatusCode, body: Bytes) -> CommandError {
+    if [.methodNotAllowed, .notFound, .contentTooLarge].contains(status) {
       return CommandError(
         "the node agent's version cannot copy volumes",
         advice: "run 'keelson upgrade apply' on that node")
     }
+    let message = body.text.prefix(1000).filter { !$0.isNewline }
+    return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
+  }
+
+  private func failure(_ status: StatusCode, _ response: Response) throws -> CommandError {
     var body = ByteBuffer()
     while body.count < 1000,
       case .body(let part) = try next(of: response, within: Self.responseTimeout)
     {
       body.write(part)
     }
-    let message = body.take().text.prefix(1000).filter { !$0.isNewline }
-    return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
+    return Self.failure(status, body: body.take())
   }
 
   private func start(_ method: Bytes, _ target: String) -> (Response, HTTPConnection) {
@@ -104,7 +135,6 @@ struct AgentVolumeClient {
     _ = loop.run(atMost: timeout) { !response.events.isEmpty }
     let event = response.events.popFirst() ?? .failed(.timedOut)
     guard case .failed(let error) = event else { return event }
-    throw CommandError(
-      "the request to the node agent failed: \(error)", advice: "check that the node is running")
+    throw Self.failure(error)
   }
 }

@@ -4,6 +4,7 @@ import CommandKit
 import EventLoop
 import JSON
 import Linux
+import NodeAgent
 import Objects
 
 /// Adds a copy of every local volume in the cluster to a backup archive. A volume that cannot be
@@ -16,6 +17,8 @@ struct VolumeBackup {
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: Steps?
+  /// Whether this host is stopped, so that its own volumes are read without a node agent.
+  let isStopped: Bool
 
   static let indexPath = BackupFormat.volumesPrefix + "index.json"
   static let nodeAnnotation = "keelson.dev/node"
@@ -28,9 +31,10 @@ struct VolumeBackup {
     let cause: any Error
   }
 
-  func write(to writer: BackupWriter) async throws -> VolumeIndex {
+  func write(to writer: BackupWriter, endpoints: [String]) async throws -> VolumeIndex {
     try plan.requireControlPlane()
-    let store = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client())
+    let store = HostStore(
+      try StoreAccess(plan: plan, folder: directory, loop: loop).client(endpoints))
     let access = ObjectAccess(client: store.client)
     var connected: [String: StoredObject] = [:]
     let objects = try await store.closing {
@@ -66,9 +70,7 @@ struct VolumeBackup {
       let part = index.volumes.count + index.failures.count + 1
       var affected = remaining.map(\.name)
       do {
-        guard let node else { throw CommandError("the node is not connected to the cluster") }
-        let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
-        try agent.checkHealth()
+        let agent = try source(named: first.node, node)
         affected = [first.name]
         affected = try download(first.name, from: agent, to: writer, part: part)
         for var volume in remaining where affected.contains(volume.name) {
@@ -89,9 +91,17 @@ struct VolumeBackup {
     }
   }
 
+  private func source(named name: String, _ node: StoredObject?) throws -> any VolumeSource {
+    if isStopped, plan.nodes.contains(name) { return NodeDirectory(directory.node(name)) }
+    guard let node else { throw CommandError("the node is not connected to the cluster") }
+    let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
+    try agent.checkHealth()
+    return agent
+  }
+
   /// Returns the volumes in the new entry.
   private func download(
-    _ volume: String, from agent: AgentVolumeClient, to writer: BackupWriter, part: Int
+    _ volume: String, from agent: any VolumeSource, to writer: BackupWriter, part: Int
   ) throws -> [String] {
     var path: String? = Self.path(ofPart: part)
     let names = try agent.download(volume) { bytes in
@@ -132,7 +142,7 @@ struct VolumeBackup {
     // The node is deleting its data.
     if phase == "Released", spec?["persistentVolumeReclaimPolicy"] == "Delete" { return nil }
     guard
-      let volume = VolumeIndex.Volume(
+      var volume = VolumeIndex.Volume(
         name: meta.name, node: node, claim: claim,
         capacityBytes: Quantity(json: spec?["capacity"]?["storage"])?.value ?? 0,
         unlimitedReason: meta.annotations[Self.unlimitedAnnotation])
@@ -140,6 +150,7 @@ struct VolumeBackup {
       failures[meta.name] = "the node or the capacity of \(meta.name) is invalid"
       return nil
     }
+    volume.isReleased = phase == "Released"
     return volume
   }
 }
@@ -153,10 +164,11 @@ extension ClusterBackup {
   func write(to path: String, includingVolumes: Bool, replacesCopy: Bool = false) async throws
     -> BackupArchive
   {
-    try await write(to: path) { writer in
+    try await write(to: path) { writer, urls in
       guard includingVolumes else { return }
-      let index = try await VolumeBackup(plan: plan, directory: directory, loop: loop, steps: steps)
-        .write(to: writer)
+      let index = try await VolumeBackup(
+        plan: plan, directory: directory, loop: loop, steps: steps, isStopped: endpoints != nil
+      ).write(to: writer, endpoints: urls)
       guard let failure = index.failures.values.min(), replacesCopy || Files.exists(path) else {
         return
       }

@@ -15,6 +15,8 @@ struct VolumeRelocation {
   let node: String
   let data: NodeDirectory.RestoredVolume
   let steps: Steps
+  /// The `ClaimTransfer` that has blocked the volume, and that must still own it.
+  var transfer: String?
 
   func run(_ access: ObjectAccess) async throws {
     while let object = try await access.object(ObjectKey(.persistentVolume, name: volume)) {
@@ -33,28 +35,18 @@ struct VolumeRelocation {
         + "see \"Volumes without a claim\" in 'keelson help storage'")
   }
 
-  /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
+  /// Returns false after a conflict.
   private func update(_ object: StoredObject, _ access: ObjectAccess) async throws -> Bool {
-    var json = object.json
-    let isMoved = object.meta.annotations[VolumeBackup.nodeAnnotation] != node
-    json.edit("metadata") {
+    var volume = ProvisionedVolume(object)
+    if let transfer { try volume.requireBlocked(by: transfer) }
+    volume.place(on: node)
+    volume.json.edit("metadata") {
       $0.edit("annotations") { annotations in
-        annotations[VolumeBackup.nodeAnnotation] = .string(node)
         annotations[VolumeBackup.unlimitedAnnotation] = data.unlimitedReason.map(JSONValue.string)
       }
     }
-    json.edit("spec") { spec in
-      spec["local"] = ["path": .string(data.path)]
-      guard isMoved else { return }
-      let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
-      spec["nodeAffinity"] = ["required": ["nodeSelectorTerms": [["matchFields": [name]]]]]
-    }
-    if json == object.json { return true }
-    let key = object.key.bytes
-    let request = TxnRequest(
-      compare: [Compare(target: .mod, key: key, targetUnion: .modRevision(object.modRevision))],
-      success: [RequestOp(request: .put(PutRequest(key: key, value: json.bytes)))])
-    return try await access.client.txn(request).succeeded
+    volume.json.edit("spec") { $0["local"] = ["path": .string(data.path)] }
+    return try await volume.save(access)
   }
 
   /// Whether the pod uses the claim on another node, or at another path. The path that a node has
@@ -80,7 +72,7 @@ struct VolumeRelocation {
         "Warning: the pod \(name) uses the volume's old location and has no controller; "
           + "delete it with 'kubectl delete --force', and create it again")
     }
-    try await access.forceDelete(pod: pod)
+    try await access.delete(pod: pod, graceSeconds: 0)
     steps.done("pod", "deleted \(name), so that its controller replaces it on \(node)")
   }
 }

@@ -20,6 +20,8 @@ public struct VolumeIndex: Hashable, Sendable {
     public let unlimitedReason: String?
     /// The number of the tar file that contains the volume. Volumes that share a pod share a file.
     public var part = 0
+    /// Whether the claim had been deleted. A new one can have the same name.
+    public var isReleased = false
 
     /// Fails for a name that is not safe as a file name.
     public init?(
@@ -51,7 +53,7 @@ public struct VolumeIndex: Hashable, Sendable {
           name: name, node: node, claim: claim, capacityBytes: bytes,
           unlimitedReason: entry["unlimitedReason"]?.string)
       else { return nil }
-      volume.part = Int(part)
+      (volume.part, volume.isReleased) = (Int(part), entry["released"] == true)
       volumes.append(volume)
     }
     omittedClaims = (json?["omittedClaims"]?.array ?? []).compactMap(\.string)
@@ -64,7 +66,7 @@ public struct VolumeIndex: Hashable, Sendable {
         "name": .string(volume.name), "node": .string(volume.node), "claim": .string(volume.claim),
         "capacityBytes": .number(JSONNumber(volume.capacityBytes)),
         "unlimitedReason": volume.unlimitedReason.map(JSONValue.string) ?? .null,
-        "part": .number(JSONNumber(Int64(volume.part))),
+        "part": .number(JSONNumber(Int64(volume.part))), "released": .bool(volume.isReleased),
       ]
     }
     return [

@@ -1,0 +1,65 @@
+import Base
+import CommandKit
+import EventLoop
+import JSON
+import Linux
+import Objects
+import ReconcilerKit
+import Registry
+
+/// The pods that run with some claims, or are about to.
+struct ClaimPods {
+  let claims: [ClaimName]
+  let store: HostStore
+
+  private var access: ObjectAccess { ObjectAccess(client: store.client) }
+
+  static func title(of pod: StoredObject) -> String { "\(pod.meta.namespace)/\(pod.meta.name)" }
+
+  func list() async throws -> [StoredObject] {
+    var pods: [StoredObject] = []
+    for namespace in Set(claims.map(\.namespace)).sorted() {
+      pods += try await access.list(.pod, in: namespace).objects.filter { pod in
+        pod.pod?.hasEnded == false && Self.node(of: pod) != nil
+          && Self.claims(of: pod).contains(where: claims.contains)
+      }
+    }
+    return pods
+  }
+
+  static func claims(of pod: StoredObject) -> [ClaimName] {
+    (pod.pod?.claims ?? []).map { ClaimName(namespace: pod.meta.namespace, name: $0) }
+  }
+
+  /// Deletes the pods, and waits until their nodes have stopped them. The volumes must be blocked.
+  /// Nobody waits for the pods on `lostNodes`.
+  func stop(lostNodes: Set<String>, loop: EventLoop, steps: Steps) async throws {
+    var deadline = Machine.now()
+    var deleted: Set<String> = []
+    while case let pods = try await list(), let first = pods.first {
+      for pod in pods where deleted.insert(pod.meta.uid).inserted {
+        // A pod that names its node is not scheduled, so the block does not keep it from starting.
+        guard deleted.count <= 3 * pods.count + 10, pod.meta.controller != nil else {
+          throw CommandError(
+            "new pods such as \(Self.title(of: pod)) are using the volume",
+            advice: "scale their workload to 0, then run the command again")
+        }
+        let isLost = Self.node(of: pod).map(lostNodes.contains) == true
+        try await access.delete(pod: pod, graceSeconds: isLost ? 0 : nil)
+        steps.done("pod", "deleting \(Self.title(of: pod))")
+        let grace = pod.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
+        deadline = max(deadline, Machine.now() + .seconds(min(max(grace, 0), 86_400) + 60))
+      }
+      guard Machine.now() < deadline else {
+        throw CommandError(
+          "the pod \(Self.title(of: first)) has not stopped",
+          advice: "see 'keelson why pod/\(first.meta.name) -n \(first.meta.namespace)'")
+      }
+      try await loop.sleep(for: .milliseconds(200))
+    }
+  }
+
+  private static func node(of pod: StoredObject) -> String? {
+    pod.json["spec"]?["nodeName"]?.string.flatMap { $0.isEmpty ? nil : $0 }
+  }
+}

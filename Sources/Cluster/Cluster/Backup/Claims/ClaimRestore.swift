@@ -1,0 +1,90 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+
+/// `keelson restore --claim`, which returns some claims of a running cluster to a backup.
+struct ClaimRestore {
+  private let claims: [ClaimName]
+  private let values: FlagValues
+
+  static func declareFlags(in flags: inout FlagSet) {
+    flags.declare(
+      "claim", .repeated,
+      help: "replace only the data of this PVC, as NAMESPACE/NAME, in the running cluster")
+    flags.declare("node", .text, help: "node that gets the data of --claim (default: its node)")
+  }
+
+  /// Returns nil without `--claim`.
+  init?(_ values: FlagValues) throws {
+    (claims, self.values) = (try ClaimName.parse(values.repeated("claim")), values)
+    guard !claims.isEmpty else {
+      if values.source(of: "node") == .commandLine { throw BadFlag("--node requires --claim") }
+      return nil
+    }
+    let others = [
+      "volumes", "volumes-only", "rehearse", "name", "address", "roles", "api-address", "overlay",
+    ]
+    if let flag = others.first(where: { values.source(of: $0) == .commandLine }) {
+      throw BadFlag("--claim cannot be combined with --\(flag)")
+    }
+  }
+
+  func run(
+    from archive: BackupArchive, in directory: ClusterDirectory, loop: EventLoop, steps: Steps
+  )
+    async throws
+  {
+    let plan = try ClusterPlan.existing(in: directory)
+    try plan.requireControlPlane()
+    guard archive.manifest.cluster == plan.token else {
+      throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
+    }
+    let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
+    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+    let store = HostStore(try access.client())
+    try await store.closing {
+      let transfer = try await ClaimTransfer(
+        claims, to: values.givenText("node"), access: access, store: store, steps: steps)
+      let uploads = try await transfer.startUploads()
+      try confirm(archive, pods: try await transfer.checkPods())
+      var receivers: [VolumeUpload] = []
+      try archive.read(prefix: BackupFormat.volumesPrefix) { event in
+        switch event {
+        case .begin(let path):
+          receivers = saved.filter { VolumeBackup.path(ofPart: $0.value.part) == path }
+            .compactMap { uploads[$0.key] }
+        case .contents(let bytes): for upload in receivers { try upload.write(bytes) }
+        case .end: receivers = []
+        }
+      }
+      try await transfer.run(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
+    }
+    steps.heading("Restored in \(seconds(steps.elapsed)) s.")
+  }
+
+  /// Released volumes can have had the same claim.
+  private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
+    let all = archive.volumeIndex?.volumes ?? []
+    let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }
+    if found.count == 1 { return found[0] }
+    guard found.isEmpty else {
+      throw CommandError(
+        "the backup \(archive.name) has several volumes of the PVC \(claim)",
+        advice: "use a newer backup")
+    }
+    let names = Set(all.map(\.claim)).sorted().prefix(20).joined(separator: ", ")
+    throw CommandError(
+      "the backup \(archive.name) does not contain the data of the PVC \(claim)",
+      advice: all.isEmpty ? "use a backup that was taken with --volumes" : "it contains \(names)")
+  }
+
+  private func confirm(_ archive: BackupArchive, pods: [String]) throws {
+    guard !values.boolean("yes") else { return }
+    let names = claims.map(\.description).joined(separator: ", ")
+    try CommandKit.confirm(
+      "the restore",
+      which: "undoes all writes to \(names) since \(archive.manifest.created.rfc3339)"
+        + (pods.isEmpty ? "" : ", and replaces the pods \(pods.joined(separator: ", "))"))
+  }
+}

@@ -1,0 +1,208 @@
+import Base
+import CommandKit
+import Crypto
+import EventLoop
+import JSON
+import NodeAgent
+import Objects
+import ReconcilerKit
+import StoreClient
+
+/// The replacement of the data of some claims in a running cluster, on any node.
+///
+/// No pod runs with a claim while its data is replaced, and the old data is only set aside. A claim
+/// that changes its node uses the old data until one write of its PersistentVolume switches it.
+struct ClaimTransfer {
+  /// One claim, and the nodes between which it moves.
+  struct Item {
+    let claim: ClaimName
+    let volume: ProvisionedVolume
+    let source: String
+    let target: String
+  }
+
+  let items: [Item]
+  private let access: StoreAccess
+  private let store: HostStore
+  private let steps: Steps
+  private let id = Hex.encode(SecureRandom.bytes(8))
+
+  private var objects: ObjectAccess { ObjectAccess(client: store.client) }
+  private var pods: ClaimPods { ClaimPods(claims: items.map(\.claim), store: store) }
+
+  /// Without `node`, each claim stays on its node.
+  init(_ claims: [ClaimName], to node: String?, access: StoreAccess, store: HostStore, steps: Steps)
+    async throws
+  {
+    var items: [Item] = []
+    for claim in claims {
+      guard let volume = try await Self.volume(of: claim, in: store) else {
+        throw CommandError(
+          "the PVC \(claim) does not exist, or has no volume",
+          advice: "create the PVC and start a pod that uses it, then run the command again")
+      }
+      guard let source = volume.node else {
+        throw CommandError(
+          "Keelson did not provision the volume \(volume.name) of the PVC \(claim)")
+      }
+      items.append(Item(claim: claim, volume: volume, source: source, target: node ?? source))
+    }
+    (self.items, self.access, self.store, self.steps) = (items, access, store, steps)
+  }
+
+  private static func volume(of claim: ClaimName, in store: HostStore) async throws
+    -> ProvisionedVolume?
+  {
+    let objects = ObjectAccess(client: store.client)
+    let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
+    guard let object = try await objects.object(key), !object.meta.isBeingDeleted,
+      let name = object.json["spec"]?["volumeName"]?.string,
+      let volume = try await objects.object(ObjectKey(.persistentVolume, name: name)),
+      volume.json["spec"]?["claimRef"]?["uid"]?.string == object.meta.uid
+    else { return nil }
+    return ProvisionedVolume(volume)
+  }
+
+  /// Returns a client for a node that is connected and responds.
+  func agent(of node: String) async throws -> AgentVolumeClient {
+    do {
+      let object = try await objects.object(ObjectKey(.node, name: node))
+      let agent = try AgentVolumeClient(object, plan: access.plan, directory: access.folder)
+      // A node that is not connected may belong to the original of this restored cluster.
+      guard try await store.hasHeartbeat(node) else { throw CommandError("it is not connected") }
+      try agent.checkHealth()
+      return agent
+    } catch let error as CommandError {
+      throw CommandError(
+        "cannot use the node \(node): \(error.message)",
+        advice: "start the node, or choose another one with --node; the volume of a lost node "
+          + "needs 'keelson restore FILE --claim'")
+    }
+  }
+
+  /// Throws if a pod could not start again afterward. Returns the names of the pods to restart.
+  func checkPods() async throws -> [String] {
+    let users = try await pods.list()
+    for pod in users {
+      let title = ClaimPods.title(of: pod)
+      guard pod.meta.controller != nil else {
+        throw CommandError(
+          "the pod \(title) uses the volume, and has no controller that would replace it",
+          advice: "delete the pod first")
+      }
+      let claims = ClaimPods.claims(of: pod)
+      let target = items.first { claims.contains($0.claim) }?.target
+      for claim in claims where !items.contains(where: { $0.claim == claim }) {
+        guard let node = try await Self.volume(of: claim, in: store)?.node, node != target else {
+          continue
+        }
+        throw CommandError(
+          "the pod \(title) also uses the PVC \(claim), which would stay on \(node)",
+          advice: "name that PVC too")
+      }
+    }
+    return users.map(ClaimPods.title)
+  }
+
+  func startUploads() async throws -> [ClaimName: VolumeUpload] {
+    var uploads: [ClaimName: VolumeUpload] = [:]
+    for item in items {
+      let agent = try await agent(of: item.target)
+      uploads[item.claim] = try VolumeUpload(of: item.volume, to: agent, steps: steps)
+    }
+    return uploads
+  }
+
+  /// Stops the pods, and switches each claim to the data of its upload. `complete` sends the rest
+  /// of the upload, and returns the volume's name in the archive.
+  func run(_ uploads: [ClaimName: VolumeUpload], complete: (Item) async throws -> String)
+    async throws
+  {
+    var installed: [(item: Item, data: NodeDirectory.RestoredVolume)] = []
+    do {
+      try await update { $0.block(for: id) }
+      steps.done("volume", "new pods wait; after an interruption, run this command again")
+      var lost: Set<String> = []
+      for node in Set(items.filter { $0.source != $0.target }.map(\.source)) {
+        if try await !store.hasHeartbeat(node) { lost.insert(node) }
+      }
+      try await pods.stop(lostNodes: lost, loop: access.loop, steps: steps)
+      for item in items {
+        guard let upload = uploads[item.claim] else { continue }
+        let source = try await complete(item)
+        try await requireExclusiveUse()
+        installed.append((item, try upload.install(from: source)))
+      }
+      try await requireExclusiveUse()
+      for (item, data) in installed { try await switchOver(item, to: data) }
+    } catch {
+      // A database must not start with its tables from one time and its log from another.
+      if items.count > 1, installed.contains(where: { $0.item.source == $0.item.target }) {
+        complain("Warning: some data was replaced, so the pods wait until this command succeeds")
+        throw error
+      }
+      // If this fails too, the next run takes over the block.
+      try? await unblock(onlyOwn: true)
+      throw error
+    }
+    for item in items where item.source != item.target { await discardSource(of: item) }
+  }
+
+  /// Lets pods use the volumes again where they are.
+  func unblock(onlyOwn: Bool) async throws {
+    try await update { volume in
+      if let node = volume.node, !onlyOwn || volume.transfer == id { volume.place(on: node) }
+    }
+  }
+
+  private func update(_ change: (inout ProvisionedVolume) -> Void) async throws {
+    for item in items {
+      while true {
+        var volume = try await current(item)
+        change(&volume)
+        if try await volume.save(objects) { break }
+      }
+    }
+  }
+
+  private func current(_ item: Item) async throws -> ProvisionedVolume {
+    guard let volume = try await Self.volume(of: item.claim, in: store),
+      volume.name == item.volume.name, [item.source, item.target].contains(volume.node)
+    else { throw CommandError("the PVC \(item.claim) was deleted or moved by another command") }
+    return volume
+  }
+
+  private func requireExclusiveUse() async throws {
+    for item in items {
+      let volume = try await current(item)
+      try volume.requireBlocked(by: id)
+      guard volume.node == item.source else {
+        throw CommandError("another command has moved the PVC \(item.claim)")
+      }
+    }
+    guard let pod = try await pods.list().first else { return }
+    throw CommandError(
+      "the pod \(ClaimPods.title(of: pod)) has started to use the volume",
+      advice: "scale its workload to 0, then run the command again")
+  }
+
+  private func switchOver(_ item: Item, to data: NodeDirectory.RestoredVolume) async throws {
+    try await VolumeRelocation(
+      volume: item.volume.name, node: item.target, data: data, steps: steps, transfer: id
+    ).run(objects)
+    steps.done("volume", "\(item.claim) is ready on \(item.target)")
+    if let reason = data.unlimitedReason, item.volume.unlimitedReason == nil {
+      complain("Warning: the size of the volume of \(item.claim) is no longer enforced: \(reason)")
+    }
+  }
+
+  private func discardSource(of item: Item) async {
+    do {
+      try await agent(of: item.source).send("discard", volume: item.volume.name, [:])
+    } catch {
+      complain(
+        "Warning: the old data of \(item.claim) stays in volumes/\(item.volume.name) on "
+          + "\(item.source): \((error as? CommandError)?.message ?? "\(error)")")
+    }
+  }
+}

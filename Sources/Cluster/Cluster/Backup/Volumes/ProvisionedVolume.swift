@@ -1,0 +1,68 @@
+import Base
+import CommandKit
+import EtcdAPI
+import JSON
+import Objects
+import StoreClient
+
+/// A change of the node of a PersistentVolume that Keelson has provisioned.
+struct ProvisionedVolume {
+  var json: JSONObject
+  private let object: StoredObject
+
+  /// The label that a blocked volume's node affinity requires. No node has it.
+  private static let blockingLabel = "keelson.dev/volume-transfer"
+
+  init(_ object: StoredObject) {
+    (self.object, json) = (object, object.json)
+  }
+
+  var name: String { object.meta.name }
+  /// Nil if Keelson did not provision the volume.
+  var node: String? { object.meta.annotations[VolumeBackup.nodeAnnotation] }
+  var capacityBytes: Int64 { Quantity(json: json["spec"]?["capacity"]?["storage"])?.value ?? 0 }
+  var unlimitedReason: String? { object.meta.annotations[VolumeBackup.unlimitedAnnotation] }
+
+  /// The identifier of the `ClaimTransfer` that has blocked the volume.
+  var transfer: String? {
+    let terms = json["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]
+    let requirement = terms?[0]?["matchExpressions"]?[0]
+    return requirement?["key"]?.string == Self.blockingLabel
+      ? requirement?["values"]?[0]?.string : nil
+  }
+
+  /// Keeps the scheduler from starting pods that use the volume.
+  mutating func block(for transfer: String) {
+    require(Self.blockingLabel, toBe: transfer, in: "matchExpressions")
+  }
+
+  func requireBlocked(by id: String) throws {
+    guard transfer != id else { return }
+    throw CommandError("another command has taken over the volume \(name)")
+  }
+
+  /// Assigns the volume to a node, and ends a block.
+  mutating func place(on target: String) {
+    guard node != target || transfer != nil else { return }
+    json.edit("metadata") {
+      $0.edit("annotations") { $0[VolumeBackup.nodeAnnotation] = .string(target) }
+    }
+    require("metadata.name", toBe: target, in: "matchFields")
+  }
+
+  /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
+  func save(_ access: ObjectAccess) async throws -> Bool {
+    if json == object.json { return true }
+    let key = object.key.bytes
+    let request = TxnRequest(
+      compare: [Compare(target: .mod, key: key, targetUnion: .modRevision(object.modRevision))],
+      success: [RequestOp(request: .put(PutRequest(key: key, value: json.bytes)))])
+    return try await access.client.txn(request).succeeded
+  }
+
+  private mutating func require(_ key: String, toBe value: String, in list: String) {
+    var term = JSONObject()
+    term[list] = [["key": .string(key), "operator": "In", "values": [.string(value)]]]
+    json.edit("spec") { $0["nodeAffinity"] = ["required": ["nodeSelectorTerms": [.object(term)]]] }
+  }
+}

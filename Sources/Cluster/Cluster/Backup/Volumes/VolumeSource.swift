@@ -1,0 +1,21 @@
+import Base
+import CommandKit
+import NodeAgent
+import NodeAgentCore
+
+/// A node from which volumes can be copied.
+protocol VolumeSource {
+  /// Passes a tar archive of the volume to `write`. Returns the volumes in the archive, which also
+  /// has those that share a pod with this one.
+  func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String]
+}
+
+extension NodeDirectory: VolumeSource {
+  func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
+    do {
+      return try archiveVolume(volume, write: write)
+    } catch let failure as HostFailure {
+      throw CommandError(failure.message)
+    }
+  }
+}
