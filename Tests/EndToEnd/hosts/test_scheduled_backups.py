@@ -18,8 +18,9 @@ def files(host, directory=f"{DIRECTORY}/backups"):
     return host.run(f"ls {directory}").split()
 
 
-def claim(name, size="32Mi"):
-    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
+def claim(name, size="32Mi", plain=False):
+    annotations = {"keelson.dev/unlimited-size": "true"} if plain else {}
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name, "annotations": annotations},
             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}}
 
 
@@ -120,6 +121,46 @@ class Schedule(test_backups.Case):
         host.run("keelson restore /backup --passphrase-file /rotated")
         self.assertEqual(host.run("keelson store get secret --print-value-only"), "plain-text-value\n")
 
+    @lab.slow(30)
+    def test_hosts_without_the_key_or_without_a_control_plane_write_no_plain_backup(self):
+        s1, c1, c2 = self.machines("s1", "c1", "c2")
+        for host in s1, c1:
+            host.run(f"mkdir -m 700 {DIRECTORY}/pki; openssl rand -base64 32 > {DIRECTORY}/pki/store-encryption.key")
+        c1.run("keelson init --runtime process; keelson store put secret plain-text-value")
+        s1.join(c1, "store")
+        c2.join(c1, "control-plane")
+        self.assertIn("--passphrase-file", c2.fails("keelson backups run"))
+        c2.run("echo secret > /key; keelson backups config --passphrase-file /key; keelson backups run")
+        s1.run(f"{UPGRADE}; keelson upgrade apply || true")
+        for host in s1, c2:
+            self.assertEqual(host.run(f"grep -rl plain-text-value {DIRECTORY} || true"), "")
+
+    @lab.slow(15)
+    def test_a_share_that_is_not_mounted_gets_no_backup(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1; keelson backups config --schedule off"
+                 "; mkdir /nfs /manual; echo 'server:/export /nfs nfs noauto' > /etc/fstab")
+        self.assertIn("/nfs is in /etc/fstab, but is not mounted", host.fails("keelson backups config --directory /nfs/a"))
+        for share in "/nfs", "/manual":
+            host.run(f"mount -t tmpfs share {share}; keelson backups config --directory {share}/a; keelson backups run; umount {share}")
+            self.assertIn("mounted", host.fails("keelson backups run"))
+            self.assertEqual(files(host, share), [])
+
+    @lab.slow(30)
+    def test_one_host_takes_each_backup_with_volumes(self):
+        c1, *others = hosts = self.machines("c1", "c2", "c3")
+        c1.run("keelson init --runtime process")
+        for host in others:
+            host.join(c1, "all")
+        c1.run("keelson backups config --volumes --rehearsal-interval 0")
+        for process in [subprocess.Popen(host.command("keelson backups __scheduled")) for host in hosts]:
+            self.assertEqual(process.wait(), 0)
+        lab.until(lambda: any(record(c1, host.name).get("lastSuccess") for host in hosts), c1.logs)
+        for host in hosts:
+            host.run("keelson backups __scheduled")
+        self.assertEqual(len([path for host in hosts for path in host.disk.glob("backups/*")]), 1)
+        self.assertEqual(test_backups.findings(c1), [])
+
     @lab.slow(20)
     def test_a_backup_follows_a_ca_rotation(self):
         host, = self.machines("m1")
@@ -167,10 +208,10 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         """Runs the script with the programs of the test's host, because a machine may have no Python."""
         return lab.run("sh", "-ec", script, cwd=f"/proc/{host.pid}/root{directory}").stdout
 
-    def start(self, control, node, **options):
+    def start(self, control, node, plain=False, **options):
         """Starts a pod that appends each number first to the volume `a`, and then to `b`."""
         script = "[ -e /a/log ] && exec sleep 3600; while :; do i=$((i+1)); echo $i >> /a/log; echo $i >> /b/log; usleep 500; done"
-        create(control, claim("a"), claim("b"), claim("files"), stateful_set("pair", script, ["a", "b"], **options),
+        create(control, claim("a", plain=plain), claim("b"), claim("files"), stateful_set("pair", script, ["a", "b"], **options),
                stateful_set("idle", "exec sleep 3600", ["files"]))
         for name in "pair", "idle":
             control.kubectl("rollout", "status", f"statefulset/{name}")
@@ -263,7 +304,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         host, = self.machines("m1")
         host.run("keelson init")
         probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 3, "failureThreshold": 1}
-        self.start(host, host, main={"livenessProbe": probe})
+        self.start(host, host, plain=True, main={"livenessProbe": probe})
         volume = self.data(host, "a")
         write(host, "/usr/local/bin/cp", b'#!/bin/sh\ncase "$*" in *%s*) touch /copying; while [ -e /hold ]; do sleep 0.1; done;; esac\n'
               b'exec /usr/bin/cp "$@"\n' % volume.encode())

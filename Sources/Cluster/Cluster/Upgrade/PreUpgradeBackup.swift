@@ -23,6 +23,10 @@ struct PreUpgradeBackup {
     guard plan.roles.isServer else { return }
     do {
       let settings = try await StoredBackupSettings(from: access).settings.effective(in: directory)
+      if !plan.hasAuthorityKeys, try directory.storeKey() != nil {
+        return steps.done("backup", "skipped: a snapshot of the encrypted store would be plain")
+      }
+      try await settings.requireEncryptionOfStore(access)
       // A snapshot is not encrypted, so it stays on the host that already has the same data.
       let (parent, format) =
         plan.hasAuthorityKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
@@ -31,7 +35,7 @@ struct PreUpgradeBackup {
       let path = try await target.unusedPath(format, loop: loop)
       var backup = ClusterBackup(plan: plan, directory: directory, loop: loop)
       backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
-      backup.keepsReserve = true
+      (backup.keepsReserve, backup.includesHostData) = (true, false)
       if plan.hasAuthorityKeys {
         _ = try await backup.write(to: path)
       } else {
@@ -56,6 +60,7 @@ struct PreUpgradeBackup {
   /// A host without a control plane lacks the keys that a complete backup needs.
   private func writeSnapshot(to path: String) async throws {
     let (partial, parent) = (path + BackupWriter.partialSuffix, Files.folder(of: path))
+    try Files.removeOnTermination(partial)
     let file = try Files.open(partial, [.write, .create, .exclusive])
     // The file no longer exists after the rename. Otherwise, an earlier error is being reported.
     defer { try? Files.remove(partial) }

@@ -18,8 +18,8 @@ extension ClusterHealth {
   var backupFindings: [Finding] {
     Array(
       [
-        duplicateCluster, failedBackups, incompleteBackup, unencryptedBackups, pausedBackups,
-        failedRehearsals,
+        duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
+        pausedBackups, failedRehearsals,
       ]
       .joined())
   }
@@ -65,6 +65,17 @@ extension ClusterHealth {
         .backupIncomplete, omitted.message(about: "the last scheduled backup"),
         fix: omitted.fix + "\nthen run 'keelson backups run' on a control plane host")
     ]
+  }
+
+  private var omittedData: [Finding] {
+    scheduledBackups.compactMap { record in
+      record.lastSuccess?.omittedData.first.map {
+        Finding(
+          .backupIncomplete, host: record.host,
+          "the last backup on \(record.host) does not contain \($0.printable)",
+          fix: "fix the cause, then run 'keelson backups run' on that host")
+      }
+    }
   }
 
   private var failedBackups: [Finding] {

@@ -15,6 +15,7 @@ struct BackupDirectory {
   init(_ path: String, series: BackupSeries) throws {
     self.path = path
     self.series = series
+    try MountTable.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
       try Files.makeFolders(path)
       for name in try Files.list(path)
@@ -74,20 +75,6 @@ extension ClusterDirectory {
     }
     steps.done(isKept ? "backups kept" : "backups deleted", backups)
     return isKept
-  }
-}
-
-extension BackupSettings {
-  var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
-
-  static func warnAboutPause() { complain("Warning: \(pauseMessage); \(pauseFix)") }
-
-  /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
-  func effective(in directory: ClusterDirectory) throws -> BackupSettings {
-    var settings = self
-    settings.passphrase = try passphrase ?? directory.storeKey()
-    if isPaused { (settings.directory, settings.s3) = (nil, nil) }
-    return settings
   }
 }
 

@@ -156,10 +156,16 @@ struct BackupSettingsFlags {
       throw BadFlag(
         "--directory: must be outside \(directory.path), because 'keelson reset' deletes its files")
     }
+    try MountTable.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
       try Files.makeFolders(path)
     } catch {
       throw CommandError("cannot create the backup directory \(path): \(error)")
+    }
+    if try Files.status(path).device == Files.status(directory.path).device {
+      complain(
+        "Warning: \(path) is on the same file system as the cluster, so the backups are lost with "
+          + "it; if this is a network share, mount it first")
     }
     return path
   }

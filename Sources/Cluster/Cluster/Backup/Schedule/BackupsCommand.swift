@@ -80,7 +80,10 @@ extension Command {
         if record.isPaused { BackupSettings.warnAboutPause() }
         success.omittedVolumes?.warn(about: "the backup")
         if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
-        if success.omittedVolumes?.failure != nil { return 1 }
+        for reason in success.omittedData {
+          complain("Warning: the backup does not contain \(reason)")
+        }
+        if success.omittedVolumes?.failure != nil || !success.omittedData.isEmpty { return 1 }
       }
       return 0
     }

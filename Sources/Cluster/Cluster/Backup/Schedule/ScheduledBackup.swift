@@ -34,15 +34,18 @@ struct ScheduledBackup {
       try lock.lock()
     }
     var schedule = savedSchedule()
+    var turn = StoredBackupTurn(access: access)
     do {
-      let success = try await attempt(&schedule, isForced: isForced)
+      let success = try await attempt(&schedule, &turn, isForced: isForced)
       try save(schedule)
+      await turn.finish(hasSucceeded: true)
       await publish(schedule.record)
       return success
     } catch {
       schedule.fail("\(error)", now: Machine.wallTime())
       // The disk may be full. The error that is thrown matters more.
       try? save(schedule)
+      await turn.finish(hasSucceeded: false)
       await publish(schedule.record)
       throw error
     }
@@ -76,16 +79,21 @@ struct ScheduledBackup {
   }
 
   private func attempt(
-    _ schedule: inout BackupSchedule, isForced: Bool
+    _ schedule: inout BackupSchedule, _ turn: inout StoredBackupTurn, isForced: Bool
   ) async throws -> BackupRecord.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
     let (settings, now) = (try stored.settings.effective(in: directory), Machine.wallTime())
     schedule.observeKeys(try keysDigest())
-    let decided = schedule.decide(settings, revision: stored.revision, now: now)
+    let takesTurns = settings.includesVolumes && !plan.others(with: .controlPlane).isEmpty
+    if takesTurns { await turn.read() }
+    let decided = schedule.decide(settings, revision: stored.revision, now: now, after: turn.last)
     let action = isForced ? .backUp : decided
     if action == .wait { return nil }
+    if takesTurns, action == .backUp, await !turn.begin(at: now), !isForced { return nil }
     schedule.begin(settingsRevision: stored.revision, now: now)
     try save(schedule)
+    try await settings.requireEncryptionOfStore(access)
+    if let path = settings.directory { try requireSameMount(of: path, &schedule) }
     let archive: BackupArchive
     if case .upload(let pending) = action, Files.exists(pending) {
       let passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
@@ -100,7 +108,7 @@ struct ScheduledBackup {
     let success = BackupRecord.Success(
       time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
-      isEncrypted: archive.isEncrypted)
+      omittedData: archive.omittedHostData, isEncrypted: archive.isEncrypted)
     schedule.succeed(success)
     if schedule.needsRehearsal(settings, now: now) {
       try save(schedule)
@@ -122,6 +130,15 @@ struct ScheduledBackup {
       Logger("backup").warn("failed to read the backup settings", ["error": "\(error)"])
       return nil
     }
+  }
+
+  /// A share that was mounted by hand is not in /etc/fstab, so the host remembers its mount point.
+  private func requireSameMount(of path: String, _ schedule: inout BackupSchedule) throws {
+    let mountPoint = try MountTable.mountPoint(of: path)
+    guard let missing = schedule.observeMountPoint(mountPoint, of: path) else { return }
+    throw CommandError(
+      "cannot use the backup directory \(path): \(missing) is no longer mounted",
+      advice: "mount it, or choose another directory with 'keelson backups config --directory'")
   }
 
   private func write(_ settings: BackupSettings, _ retention: inout BackupRetention) async throws

@@ -24,13 +24,16 @@ public struct BackupRecord: Hashable, Sendable {
     public let location: String
     public let sizeBytes: Int64
     public let omittedVolumes: OmittedVolumes?
+    /// The reasons why the backup lacks the history or the data of an add-on.
+    public let omittedData: [String]
     /// Nil if it was not recorded.
     public let isEncrypted: Bool?
 
     public init(
       time: WallTime, location: String, sizeBytes: Int64, omittedVolumes: OmittedVolumes? = nil,
-      isEncrypted: Bool? = nil
+      omittedData: [String] = [], isEncrypted: Bool? = nil
     ) {
+      self.omittedData = omittedData
       self.isEncrypted = isEncrypted
       self.omittedVolumes = omittedVolumes
       self.time = time
@@ -79,6 +82,7 @@ public struct BackupRecord: Hashable, Sendable {
         time: time, location: success["location"]?.string ?? "",
         sizeBytes: success["sizeBytes"]?.int64 ?? 0,
         omittedVolumes: OmittedVolumes(success["omittedVolumes"]),
+        omittedData: (success["omittedData"]?.array ?? []).compactMap(\.string),
         isEncrypted: success["isEncrypted"]?.bool)
     }
     if let failure = json?["lastFailure"], let time = Self.time(failure["time"]) {
@@ -99,6 +103,7 @@ public struct BackupRecord: Hashable, Sendable {
         "time": .string($0.time.rfc3339), "location": .string($0.location),
         "sizeBytes": .number(JSONNumber($0.sizeBytes)),
         "omittedVolumes": $0.omittedVolumes?.json ?? .null,
+        "omittedData": .array($0.omittedData.map(JSONValue.string)),
         "isEncrypted": $0.isEncrypted.map(JSONValue.bool) ?? .null,
       ]
     }

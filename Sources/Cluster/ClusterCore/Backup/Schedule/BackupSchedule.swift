@@ -11,6 +11,9 @@ public struct BackupSchedule: Hashable, Sendable {
   private var pendingUpload: String?
   private var pendingSince: WallTime?
   private var keysDigest: String?
+  /// The directory of the last backup, and the mount point that contained it.
+  private var directory: String?
+  private var mountPoint: String?
   /// Whether a backup is due before the end of the interval.
   private var isOutdated = false
   public var localRetention = BackupRetention(.none)
@@ -32,9 +35,11 @@ public struct BackupSchedule: Hashable, Sendable {
     self.record = record
   }
 
-  /// Applies the current settings, and returns what to do now.
-  public mutating func decide(_ settings: BackupSettings, revision: Int64, now: WallTime) -> Action
-  {
+  /// Applies the current settings, and returns what to do now. `turn` is the last backup of any
+  /// host, if the hosts take turns.
+  public mutating func decide(
+    _ settings: BackupSettings, revision: Int64, now: WallTime, after turn: BackupTurn? = nil
+  ) -> Action {
     let isChanged = revision != settingsRevision
     if settings.isEnabled, record.interval == nil { record.since = now }
     record.interval = settings.isEnabled ? settings.interval : nil
@@ -44,8 +49,13 @@ public struct BackupSchedule: Hashable, Sendable {
     // The file may lack the encryption that the new settings require.
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }
+    if let turn, turn.host != record.host, !turn.isFinished,
+      Self.isWithin(min(BackupTurn.durationMax, settings.interval), of: turn.started, now)
+    {
+      return .wait
+    }
     guard let failure = record.lastFailure else {
-      return isDue(settings, now: now) ? .backUp : .wait
+      return isOutdated || isDue(settings, now: now, after: turn) ? .backUp : .wait
     }
     let delay = min(
       Self.firstRetryDelay * (1 << min(failure.count - 1, 10)), Self.retryDelayMax,
@@ -64,10 +74,30 @@ public struct BackupSchedule: Hashable, Sendable {
     keysDigest = digest
   }
 
-  private func isDue(_ settings: BackupSettings, now: WallTime) -> Bool {
-    guard !isOutdated, let last = record.lastSuccess?.time,
-      Self.isWithin(settings.interval, of: last, now)
-    else { return true }
+  /// Records the mount point that contains the backup directory. Returns the earlier one instead if
+  /// that is no longer mounted.
+  public mutating func observeMountPoint(_ current: String, of path: String) -> String? {
+    if directory == path, let mountPoint, mountPoint.utf8.count > current.utf8.count {
+      return mountPoint
+    }
+    (directory, mountPoint) = (path, current)
+    return nil
+  }
+
+  private func isDue(_ settings: BackupSettings, now: WallTime, after turn: BackupTurn?) -> Bool {
+    guard Self.isDue(settings, since: record.lastSuccess?.time, now: now) else { return false }
+    guard let turn, turn.isFinished else { return true }
+    guard Self.isDue(settings, since: turn.started, now: now) else { return false }
+    // Another host goes first, so that the loss of one host does not lose all recent backups.
+    let delay = turn.host == record.host ? min(BackupTurn.delay, settings.interval / 10) : .zero
+    let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
+    return Self.isDue(settings, since: turn.started, now: earlier)
+  }
+
+  private static func isDue(_ settings: BackupSettings, since last: WallTime?, now: WallTime)
+    -> Bool
+  {
+    guard let last, isWithin(settings.interval, of: last, now) else { return true }
     guard let minute = settings.minuteOfDay else { return false }
     func period(_ time: WallTime) -> Int64 {
       (time.milliseconds - Int64(minute) * 60_000) / settings.interval.milliseconds
@@ -120,6 +150,7 @@ public struct BackupSchedule: Hashable, Sendable {
     s3Retention = BackupRetention(json?["s3Retention"])
     (keysDigest, isOutdated) = (json?["keysDigest"]?.string, json?["isOutdated"]?.bool == true)
     settingsRevision = json?["settingsRevision"]?.int64 ?? 0
+    (directory, mountPoint) = (json?["directory"]?.string, json?["mountPoint"]?.string)
     pendingUpload = json?["pendingUpload"]?.string
     pendingSince = json?["pendingSince"]?.string.flatMap { WallTime(rfc3339: $0) }
   }
@@ -134,6 +165,8 @@ public struct BackupSchedule: Hashable, Sendable {
     object["s3Retention"] = s3Retention.json
     object["keysDigest"] = keysDigest.map(JSONValue.string)
     object["isOutdated"] = .bool(isOutdated)
+    object["directory"] = directory.map(JSONValue.string)
+    object["mountPoint"] = mountPoint.map(JSONValue.string)
     return .object(object)
   }
 }

@@ -1,0 +1,35 @@
+import ClusterCore
+import CommandKit
+
+extension BackupSettings {
+  var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
+
+  static func warnAboutPause() { complain("Warning: \(pauseMessage); \(pauseFix)") }
+
+  /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
+  func effective(in directory: ClusterDirectory) throws -> BackupSettings {
+    var settings = self
+    settings.passphrase = try passphrase ?? directory.storeKey()
+    if isPaused { (settings.directory, settings.s3) = (nil, nil) }
+    return settings
+  }
+
+  /// Throws if the backup would be plain although the store may be encrypted. A host without a
+  /// member has no store encryption key, so it asks the store hosts.
+  func requireEncryptionOfStore(_ access: StoreAccess) async throws {
+    guard passphrase == nil, access.plan.members.isEmpty else { return }
+    let (plan, endpoint) = (
+      access.plan, HealthEndpoint(directory: access.folder, loop: access.loop)
+    )
+    let hosts = try await plan.others(with: .store).concurrentMap {
+      await endpoint.observe($0, plan: plan)
+    }
+    let reports = hosts.compactMap(\.report)
+    guard reports.isEmpty || reports.contains(where: \.encryptsStore) else { return }
+    throw CommandError(
+      reports.isEmpty
+        ? "no store host reports whether the store is encrypted, and this backup would be plain"
+        : "the store is encrypted at rest, but this host has no key with which to encrypt a backup",
+      advice: "run 'keelson backups config --passphrase-file FILE'")
+  }
+}
