@@ -7,6 +7,7 @@ import lab
 from machines import API_ADDRESS, Writer
 from test_backups import Case, findings, read, tar, untar, with_checksums, write
 from test_lifecycle import is_stopped
+from test_renumbering import renumber, second_subnet
 from test_scheduled_backups import claim, create, stateful_set
 
 POLICY = b"{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}\n"
@@ -53,7 +54,61 @@ class Trial(Case):
         self.assertFalse((spare.disk / "cluster.json").exists())
 
 
+    @lab.slow(25)
+    def test_a_copy_does_not_take_a_load_balancer_ip_that_is_in_use(self):
+        production, spare = self.machines("c1", "spare")
+        production.run("keelson init --load-balancer-pool 10.50.0.200-10.50.0.210")
+        production.kubectl("create", "service", "loadbalancer", "web", "--tcp=80")
+        lab.until(lambda: "reply from" in spare.run("busybox arping -c1 -w1 -I eth0 10.50.0.200 || true"), production.logs)
+        production.run("keelson backup /backup.tar")
+        write(spare, "/backup.tar", read(production, "/backup.tar"))
+        with spare.partitioned([production]):
+            self.assertIn("load balancer IP 10.50.0.200", spare.fails("keelson restore /backup.tar"))
+        self.assertFalse((spare.disk / "cluster.json").exists())
+
+    @lab.slow(35)
+    def test_a_copy_reports_an_original_that_has_newer_authorities(self):
+        production, spare = self.prepare()
+        production.run("keelson certs rotate-ca; keelson certs rotate-ca; keelson certs rotate-ca")
+        with spare.partitioned([production]):
+            spare.run("keelson restore /backup.tar")
+        lab.until(lambda: "DuplicateCluster" in findings(spare), spare.logs)
+        self.assertTrue(production.is_sound())
+
+
 class OtherSite(Case):
+    @lab.slow(50)
+    def test_an_overlay_connects_a_surviving_worker_behind_a_router(self):
+        control, node, new = self.machines("c1", "n1", "new")
+        control.run("keelson init")
+        node.join(control)
+        create(control, lab.pod("web", "echo hello > /tmp/index.html; exec httpd -f -h /tmp", nodeName="n1"))
+        control.run("keelson backup /backup.tar")
+        write(new, "/backup.tar", read(control, "/backup.tar"))
+        control.power_off()
+        self.enterContext(second_subnet())
+        renumber(new)
+        self.assertIn("to change its overlay", new.run("keelson restore /backup.tar --overlay vxlan"))
+        self.assertIn("changed to vxlan", node.run(f"keelson up --server {new.address}"))
+        create(new, lab.pod("client", nodeName="new"))
+        lab.until(lambda: "hello" in new.kubectl(
+            "exec", "client", "--", "wget", "-T1", "-qO-", new.kubectl("get", "pod", "web", "-ojsonpath={.status.podIP}"),
+            check=False), node.logs)
+
+    @lab.slow(30)
+    def test_the_history_and_the_data_of_add_ons_move_to_a_new_host(self):
+        old, new = self.machines("old", "new")
+        old.run("keelson up --members 1; keelson addon enable monitoring")
+        old.kubectl("create", "configmap", "deleted", "--from-literal=key=value")
+        old.kubectl("delete", "configmap", "deleted")
+        query = "busybox wget -qO- 'http://127.0.0.1:9090/api/v1/query?query=up&time={}' || true"
+        time = lab.until(lambda: json.loads(old.run(query.format("")) or "{}").get("data", {}).get("result"), old.logs)[0]["value"][0]
+        self.assertIn("the data of the add-on monitoring", old.run("keelson down; keelson backup /backup.tar"))
+        write(new, "/backup.tar", read(old, "/backup.tar"))
+        new.run("keelson restore /backup.tar; keelson undo configmap/deleted --yes")
+        self.assertEqual(new.kubectl("get", "configmap", "deleted", "-ojsonpath={.data.key}"), "value")
+        lab.until(lambda: '"__name__":"up"' in new.run(query.format(time)), new.logs)
+
     @lab.slow(30)
     def test_a_lost_worker_in_another_subnet_does_not_prevent_a_restore(self):
         control, node, new = self.machines("c1", "n1", "new")

@@ -20,6 +20,8 @@ final class BackupArchive {
   let clusterFiles: [String: Bytes]
   /// Nil if the backup was taken without `--volumes`, or if its index is invalid.
   let volumeIndex: VolumeIndex?
+  /// The reasons why the backup lacks some `HostData`.
+  let omittedHostData: [String]
   private let reader: BackupReader
 
   private static let clusterFilesBytesMax = 64 << 20
@@ -52,26 +54,30 @@ final class BackupArchive {
     var entries: [Entry] = []
     var files: [String: Bytes] = [:]
     var index: VolumeIndex?
+    var omitted: [String] = []
     var (entry, contents, room) = (Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax)
     manifest = try reader.read(step: "verifying") { event in
       let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
-      let isIndex = entry.path == VolumeBackup.indexPath
+      let (isIndex, isOmissions) = (
+        entry.path == VolumeBackup.indexPath, entry.path == HostData.omissionsPath
+      )
       switch event {
       case .begin(let path): entry = Entry(path: path)
       case .contents(let bytes):
         entry.sizeBytes += UInt64(bytes.count)
-        guard isClusterFile || isIndex else { return }
+        guard isClusterFile || isIndex || isOmissions else { return }
         room -= bytes.count
         guard room >= 0 else { throw BackupArchiveError.damaged("\(entry.path) is too large") }
         contents.write(bytes)
       case .end:
         entries.append(entry)
         if isIndex { index = VolumeIndex(try? JSONValue(parsing: contents.take())) }
+        if isOmissions { omitted = contents.take().text.split(byte: "\n").map(String.init) }
         guard isClusterFile else { return }
         files[String(entry.path.dropFirst(BackupFormat.clusterPrefix.count))] = contents.take()
       }
     }
-    (self.name, self.reader, self.entries) = (name, reader, entries)
+    (self.name, self.reader, self.entries, omittedHostData) = (name, reader, entries, omitted)
     (sizeBytes, clusterFiles, volumeIndex) = (reader.sizeBytes, files, index)
   }
 

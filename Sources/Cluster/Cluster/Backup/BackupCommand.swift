@@ -36,6 +36,9 @@ extension Command {
           plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
           passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
         backup.keepsReserve = volumes
+        let stopped = try await StoppedStore(ifNeededBy: backup)
+        defer { stopped?.remove() }
+        backup.endpoints = stopped?.endpoints
         let archive: BackupArchive
         if let s3 = try S3Backup(values.operands.first, values: values) {
           archive = try await s3.write(backup, includingVolumes: volumes)
@@ -50,8 +53,11 @@ extension Command {
             "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
           )
         }
-        await backup.recordManual(archive)
-        return archive.omittedVolumes?.failure == nil ? 0 : 1
+        for reason in archive.omittedHostData {
+          complain("Warning: the backup does not contain \(reason)")
+        }
+        if stopped == nil { await backup.recordManual(archive) }
+        return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
       }
     }
   }
@@ -76,7 +82,10 @@ extension BackupArchive {
     func size(_ prefix: String) -> String {
       mebibytes(entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
     }
-    let hasVolumes = entries.contains { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }
+    let volumeBytes = entries.filter { !$0.path.hasPrefix(bytes: HostData.prefix) }
+      .filter { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }.map(\.sizeBytes)
+    let volumes = volumeBytes.isEmpty ? "not included" : mebibytes(volumeBytes.reduce(0, +))
+    let data = hostData.map { "\($0) (\(size($0.entryPrefix)))" }.joined(separator: ", ")
     let omitted = omittedVolumes.map { "; incomplete, without \($0.text)" } ?? ""
     let plan = try? ClusterPlan(decoding: clusterFiles["cluster.json"] ?? Bytes())
     let storeKey =
@@ -89,7 +98,8 @@ extension BackupArchive {
       Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
       Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))\(storeKey)
       Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)
-      Volumes:    \(hasVolumes ? size(BackupFormat.volumesPrefix) : "not included")\(omitted)
+      Volumes:    \(volumes)\(omitted)
+      Other data: \(data.isEmpty ? "none" : data)
       Encrypted:  \(protection)
       """
   }

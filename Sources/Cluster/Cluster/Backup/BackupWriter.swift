@@ -26,6 +26,7 @@ final class BackupWriter {
     // Each writer has a file of its own, so that it never writes into another's archive.
     let partialPath = "\(path).\(Hex.encode(SecureRandom.bytes(4)))\(Self.partialSuffix)"
     do throws(Errno) {
+      try Files.removeOnTermination(partialPath)
       file = try Files.open(partialPath, [.write, .create, .exclusive], mode: 0o600)
     } catch {
       throw CommandError("cannot create the backup \(path): \(error)")

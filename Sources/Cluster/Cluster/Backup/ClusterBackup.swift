@@ -20,11 +20,16 @@ struct ClusterBackup {
   /// Whether the backup fails instead of using the `BackupReserve`.
   var keepsReserve = false
 
+  var includesHostData = true
+  /// The client URLs of a `StoppedStore`, to use instead of the cluster's members.
+  var endpoints: [String]?
+
   private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
 
-  /// `addEntries` can add entries below `BackupFormat.volumesPrefix`.
+  /// `addEntries` can add entries below `BackupFormat.volumesPrefix`. It gets the client URLs of
+  /// the store.
   func write(
-    to path: String, addEntries: (BackupWriter) async throws -> Void = { _ in }
+    to path: String, addEntries: (BackupWriter, [String]) async throws -> Void = { _, _ in }
   ) async throws -> BackupArchive {
     // Only a control plane host can decrypt the private keys of the CAs.
     if !plan.hasAuthorityKeys { try plan.requireControlPlane() }
@@ -46,15 +51,19 @@ struct ClusterBackup {
       try writer.begin(BackupFormat.clusterPrefix + name)
       try writer.write(contents)
     }
-    try await addEntries(writer)
+    try await addEntries(writer, endpoints == nil ? plan.endpoints : [endpoint])
+    if includesHostData {
+      try HostDataBackup(plan: plan, directory: directory, steps: steps)
+        .write(to: writer, on: Files.folder(of: path))
+    }
     return try writer.finish(overwrites: overwrites)
   }
 
   /// Returns the member that has applied the most entries. This does not require a quorum.
-  private func newestMember() async throws -> (endpoint: String, revision: Int64) {
+  func newestMember() async throws -> (endpoint: String, revision: Int64) {
     var statuses: [(endpoint: String, response: StatusResponse)] = []
     var failure = ""
-    for endpoint in plan.endpoints {
+    for endpoint in endpoints ?? plan.endpoints {
       let client = try access.client([endpoint], timeout: .seconds(2))
       do throws(StoreError) {
         statuses.append((endpoint, try await client.status()))

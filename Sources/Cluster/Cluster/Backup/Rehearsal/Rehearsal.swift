@@ -43,11 +43,8 @@ struct Rehearsal {
       "\($0.path), which --\($0.flag) names; create it before the restore"
     }
     if source.members.isEmpty { items.append("the store encryption key, if there is one") }
-    let addOns = archive.clusterFiles.keys.compactMap {
-      $0.removingPrefix("addons/")?.split(atFirst: "/")?.before
-    }
-    items += Set(addOns).sorted().map { "any data of the add-on \($0)" }
-    return items + ["the cluster history, pod logs, and images that are in no registry"]
+    return items + archive.omittedHostData + ["pod logs, and images that are in no registry"]
+      + (archive.hostData.contains(.history) ? [] : ["the cluster history"])
   }
 
   /// The data is in memory as the snapshot, as the member's files, and in both servers.

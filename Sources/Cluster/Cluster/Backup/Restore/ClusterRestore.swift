@@ -47,7 +47,7 @@ struct ClusterRestore {
     let preflight = RestorePreflight(
       archive: archive, target: target, directory: directory, loop: loop)
     observed.respondingHosts = try await preflight.respondingHosts(isNewHost: observed.isNewHost)
-    observed.requiredBytes = store.requiredBytes
+    observed.requiredBytes = store.requiredBytes + (try hostData(of: target).requiredBytes)
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
     observed.mayLoseEncryption =
@@ -56,7 +56,9 @@ struct ClusterRestore {
     let planned = try RestorePlan.steps(for: observed)
     try preflight.checkFlagFiles()
     if present == nil { try preflight.checkHost() }
-    if observed.isNewHost, planned.contains(.installFiles) { try preflight.checkAPIAddress() }
+    if observed.isNewHost, planned.contains(.installFiles) {
+      try preflight.checkAddresses(isForced: observed.isForced)
+    }
     for warning in target.warnings { complain("Warning: \(warning)") }
     for step in planned {
       try await perform(step, target: target, store: store, present: present, lock: lock)
@@ -79,6 +81,7 @@ struct ClusterRestore {
     case .installFiles:
       try RestoredFiles(archive: archive, target: target, directory: directory, steps: steps)
         .install()
+      try hostData(of: target).install()
     case .replaceStore: try store.replace()
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
@@ -93,6 +96,10 @@ struct ClusterRestore {
       try Files.remove(directory.restoreJournalFile)
       try Files.syncFolder(directory.run)
     }
+  }
+
+  private func hostData(of target: RestoreTarget) throws -> HostDataRestore {
+    try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
   }
 
   private func start(isStoreOnly: Bool) throws -> ClusterStart {

@@ -24,12 +24,15 @@ struct RestoreNotice {
     if replaced != saved { try replaced.save(in: directory) }
     // Earlier releases stop in any case if the address is in the field `address`.
     let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
-    let responses = try await replaced.addresses.concurrentMap { [directory, loop] in
+    let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
+      let client = BootstrapClient(folder: directory, loop: loop)
       // These hosts are expected to be off.
-      try? await BootstrapClient(folder: directory, loop: loop).notify($0, body, plan)
+      guard let response = try? await client.notify(address, body, plan) else {
+        return try await client.hasOtherAuthorities(at: address, plan)
+      }
+      return response["isOtherCluster"]?.bool != false
     }
-    for case (let address, let response?) in zip(replaced.addresses, responses)
-    where response["isOtherCluster"]?.bool != false {
+    for case (let address, true) in zip(replaced.addresses, conflicts) {
       try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
     }
     return replaced.addresses.isEmpty ? nil : .seconds(1)

@@ -1,9 +1,11 @@
 import Base
 import ClusterCore
 import CommandKit
+import Daemons
 import EventLoop
 import Linux
 import Netlink
+import NetworkModel
 
 /// The checks of the host and its network before a restore changes anything.
 struct RestorePreflight {
@@ -11,6 +13,8 @@ struct RestorePreflight {
   let target: RestoreTarget
   let directory: ClusterDirectory
   let loop: EventLoop
+
+  private static let probedAddressesMax = 1024
 
   func checkHost() throws {
     guard target.hosts != nil else { return try checkPorts() }
@@ -23,7 +27,8 @@ struct RestorePreflight {
     guard !distant.isEmpty else { return }
     complain(
       "Warning: pods on this host cannot reach pods on \(distant.map(\.name).joined(separator: ", "))"
-        + ", because a router is between them; move each of these nodes to this subnet, or run "
+        + ", because a router is between them; move each of these nodes to this subnet, restore with "
+        + "--overlay, or run "
         + "'keelson hosts remove NAME' if it is lost")
   }
 
@@ -45,23 +50,25 @@ struct RestorePreflight {
     }
   }
 
-  /// Throws if another host has the API virtual IP. ARP also finds a host behind an IP firewall.
-  func checkAPIAddress() throws {
-    guard let held = target.plan.membership.flatMap(HeldAddress.init),
-      case let link = try held.link(), link.hardwareAddress.count == 6
-    else { return }
-    let probeLoop = try EventLoop()
-    var isUsed = false
-    let detector = try AddressConflictDetector(held.address, on: link, loop: probeLoop) {
-      isUsed = true
+  /// Throws if another host has the API virtual IP, or if the old cluster has a load balancer IP.
+  /// ARP also finds a host behind an IP firewall.
+  func checkAddresses(isForced: Bool) throws {
+    guard let membership = target.plan.membership else { return }
+    let pool = try BalancerFlags.addresses(target.plan.controllerFlags[BalancerFlags.pool] ?? "")
+    let balancers = (0..<(isForced ? 0 : 1 << 16)).lazy
+      .compactMap { membership.hostNetwork.part($0, prefixLength: 32)?.first }
+      .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax).map(\.self)
+    let servers = balancers.isEmpty ? [] : target.oldHosts.filter(\.roles.isServer).map(\.address)
+    let used = try AddressConflictDetector.used(
+      among: Set(Array(balancers) + servers + [membership.apiAddress].compactMap(\.self)),
+      onLinkOf: membership.host.address)
+    if let address = membership.apiAddress, used.contains(address) {
+      throw RestoreRefusal.apiAddressInUse(address)
     }
-    defer { detector.close() }
-    // This outlasts a move of the address between two hosts.
-    for _ in 0..<8 where !isUsed {
-      detector.probe()
-      _ = probeLoop.run(atMost: .milliseconds(250)) { isUsed }
+    // Worker nodes keep their load balancer IPs after the loss of all servers.
+    if servers.contains(where: used.contains), let address = balancers.first(where: used.contains) {
+      throw RestoreRefusal.balancerAddressInUse(address)
     }
-    if isUsed { throw RestoreRefusal.apiAddressInUse(held.address) }
   }
 
   /// Connects to the servers that the restore replaces. Nothing is sent.

@@ -2,6 +2,7 @@ import Base
 import ClusterCore
 import CommandKit
 import Crypto
+import Daemons
 import JSON
 import Linux
 
@@ -28,7 +29,9 @@ struct RestoreTarget {
     }
     if present == nil { plan.sharesFolder = try !directory.foreignPaths().isEmpty }
     guard let membership = plan.membership else {
-      if let flag = ["name", "address", "roles", "api-address"].first(where: values.isGiven) {
+      if let flag = ["name", "address", "roles", "api-address", "overlay"].first(
+        where: values.isGiven)
+      {
         throw BadFlag("--\(flag) applies only to the backup of a multi-host cluster")
       }
       return
@@ -50,6 +53,11 @@ struct RestoreTarget {
     placed.take(api: membership.api)
     try chooseAPIAddress(&placed, values, isNewHost: isNewHost)
     plan.place(placed)
+    if values.isGiven("overlay") {
+      guard isNewHost else { throw BadFlag("--overlay applies only to a restore on a new host") }
+      plan.network.overlay = try ProxyFlags(values: values).overlay()
+      try plan.checkRoutingFamilies()
+    }
     if present == nil, host.name != membership.host.name {
       plan.nodeSettings.inheritAgentFlags(overriddenBy: [])
     }

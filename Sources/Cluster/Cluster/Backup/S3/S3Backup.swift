@@ -47,6 +47,7 @@ struct S3Backup {
     backup.keepsReserve = true
     let archive = try await backup.write(
       to: "\(staging)/\(name)", includingVolumes: includingVolumes, replacesCopy: exists)
+    try Files.removeOnTermination("\(staging)/\(name)")
     try client.upload("\(staging)/\(name)", to: target, steps: backup.steps)
     archive.name = target.description
     return archive

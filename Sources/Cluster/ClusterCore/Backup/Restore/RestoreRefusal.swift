@@ -8,6 +8,7 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
   case clockIsBehind(created: WallTime)
   case serversRespond([String])
   case apiAddressInUse(IPv4Address)
+  case balancerAddressInUse(IPv4Address)
   case diskIsFull(requiredBytes: UInt64, available: UInt64)
   case hostWasRemoved(String)
   /// The new host has the name or the address of this host, which stays in the cluster.
@@ -28,6 +29,9 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
         + "so a restore would create a second cluster with the same keys"
     case .apiAddressInUse(let address):
       "another host uses the API virtual IP \(address), so the old cluster may still be running"
+    case .balancerAddressInUse(let address):
+      "an old server is on and another host uses the load balancer IP \(address), so the old "
+        + "cluster may still be running"
     case .diskIsFull(let required, let available):
       "\((required >> 20) + 1) MiB of disk space are required, but \(available >> 20) MiB are free"
     case .hostWasRemoved(let name): "the host \(name) was removed from the cluster"
@@ -51,6 +55,8 @@ public enum RestoreRefusal: Error, Hashable, Sendable {
         + "to test a backup, use --rehearse"
     case .apiAddressInUse:
       "stop that host, or set --api-address to another address or to none; to test a backup, use --rehearse"
+    case .balancerAddressInUse:
+      "if the old cluster is stopped, use --force; to test a backup, use --rehearse"
     case .diskIsFull: "free up disk space, or choose another --dir"
     case .hostWasRemoved: "run 'keelson reset --force' first (volumes are kept)"
     case .conflict: "use a different --name or --address; to replace that node, use both of its own"

@@ -1,0 +1,113 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// Adds this host's `HostData` to a backup archive. A directory that cannot be copied is recorded,
+/// and does not prevent the backup.
+struct HostDataBackup {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let steps: Steps?
+
+  /// An open file, and its path relative to the directory.
+  private final class File {
+    let name: String
+    let descriptor: FileDescriptor
+    let sizeBytes: UInt64
+
+    init(_ name: String, in root: String) throws(Errno) {
+      let descriptor = try Files.open("\(root)/\(name)", [.read, .noFollow, .nonblocking])
+      (self.name, sizeBytes) = (name, try descriptor.status().size)
+      self.descriptor = descriptor
+    }
+  }
+
+  private static let attemptsMax = 10
+
+  /// `destination` is the directory of the archive.
+  func write(to writer: BackupWriter, on destination: String) throws {
+    let addOns = Files.exists(directory.addOns) ? try Files.list(directory.addOns).sorted() : []
+    var omissions = ""
+    for data in [.history] + addOns.map(HostData.addOn) {
+      guard let root = data.path(plan, in: directory), Files.exists(root) else { continue }
+      let files: [File]
+      do {
+        files = try open(data, in: root)
+        try requireSpace(for: files, on: destination)
+      } catch {
+        let reason = (error as? CommandError)?.message ?? "cannot read \(root): \(error)"
+        omissions += "\(data): \(reason.filter { !$0.isNewline })\n"
+        continue
+      }
+      for file in files {
+        try writer.begin(data.entryPrefix + file.name)
+        for offset in stride(from: 0, to: file.sizeBytes, by: 1 << 20) {
+          let count = Int(min(1 << 20, file.sizeBytes - offset))
+          try writer.write(file.descriptor.read(count, at: offset))
+        }
+      }
+      if !files.isEmpty { steps?.done("data", "saved \(data)") }
+    }
+    guard !omissions.isEmpty else { return }
+    try writer.begin(HostData.omissionsPath)
+    try writer.write(Bytes(omissions))
+  }
+
+  /// Opens all files while none is added or removed. Their writers only append to them or replace
+  /// them, so the copy is one that a crash could have left.
+  private func open(_ data: HostData, in root: String) throws -> [File] {
+    for _ in 0..<Self.attemptsMax {
+      do throws(Errno) {
+        let names = try fileNames(of: data, in: root)
+        let files = try names.map { name throws(Errno) in try File(name, in: root) }
+        guard try fileNames(of: data, in: root) == names else { continue }
+        guard names.allSatisfy({ BackupFormat.isValid(path: data.entryPrefix + $0) }) else {
+          throw .invalid
+        }
+        return files
+      } catch {
+        guard error == .notFound else { throw error }
+      }
+    }
+    throw CommandError("the files in \(root) keep changing")
+  }
+
+  /// The history's manifest is first, because it must not refer to later parts of the segments.
+  private func fileNames(of data: HostData, in root: String) throws(Errno) -> [String] {
+    var (names, pending): ([String], [String]) = ([], try Files.list(root))
+    while let name = pending.popLast() {
+      guard !name.hasSuffix(bytes: ".new") else { continue }
+      switch try Files.status("\(root)/\(name)", followLinks: false).kind {
+      case .file: names.append(name)
+      // The subdirectories of the history belong to earlier stores.
+      case .folder where data != .history:
+        pending += try Files.list("\(root)/\(name)").map { "\(name)/\($0)" }
+      default: continue
+      }
+    }
+    return names.sorted(by: >)
+  }
+
+  /// This data must not use the space that the next backup of the store needs.
+  private func requireSpace(for files: [File], on destination: String) throws {
+    let bytes = files.reduce(0) { $0 + $1.sizeBytes }
+    try BackupReserve.check(writing: Int(clamping: bytes * 2), to: destination)
+  }
+}
+
+extension HostData {
+  /// Returns nil if the host cannot have this data. One API server's copy of the history is enough.
+  func path(_ plan: ClusterPlan, in directory: ClusterDirectory) -> String? {
+    switch self {
+    case .history: plan.apiServers.first.map { "\(directory.history)/\($0.name)" }
+    case .addOn(let name): "\(directory.addOns)/\(name)/data"
+    }
+  }
+}
+
+extension BackupArchive {
+  var hostData: [HostData] {
+    Set(entries.compactMap { HostData(entry: $0.path) }).sorted { $0.entryPrefix < $1.entryPrefix }
+  }
+}

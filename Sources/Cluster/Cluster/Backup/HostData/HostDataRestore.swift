@@ -1,0 +1,62 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+
+/// Restores the `HostData` that this host lacks. Each directory appears complete or not at all.
+struct HostDataRestore {
+  private let archive: BackupArchive
+  private let steps: Steps
+  private var targets: [HostData: String] = [:]
+
+  private static let draftSuffix = ".restoring"
+
+  init(archive: BackupArchive, plan: ClusterPlan, directory: ClusterDirectory, steps: Steps) throws
+  {
+    (self.archive, self.steps) = (archive, steps)
+    for data in archive.hostData {
+      guard let path = data.path(plan, in: directory),
+        try !Files.exists(path) || Files.list(path).isEmpty
+      else { continue }
+      targets[data] = path
+    }
+  }
+
+  var requiredBytes: UInt64 {
+    archive.entries.filter { draftPath(of: $0.path) != nil }.reduce(0) { $0 + $1.sizeBytes }
+  }
+
+  func install() throws {
+    guard !targets.isEmpty else { return }
+    for path in targets.values { try Files.removeTree(path + Self.draftSuffix) }
+    var file: FileDescriptor?
+    try archive.read(prefix: HostData.prefix) { event in
+      switch event {
+      case .begin(let entry):
+        guard let path = draftPath(of: entry) else { return }
+        try Files.makeFolders(Files.folder(of: path))
+        file = try Files.open(path, [.write, .create, .exclusive])
+      case .contents(let bytes): try file?.write(bytes)
+      case .end: file = nil
+      }
+    }
+    for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
+      do throws(Errno) {
+        try Files.syncFileSystem(of: path + Self.draftSuffix)
+        try Files.rename(path + Self.draftSuffix, to: path)
+        try Files.syncFolder(Files.folder(of: path))
+        steps.done("data", "restored \(data)")
+      } catch {
+        // The directory may be a mount point, and the cluster can start without this data.
+        complain("Warning: \(data) is in \(path + Self.draftSuffix), not in \(path): \(error)")
+      }
+    }
+  }
+
+  private func draftPath(of entry: String) -> String? {
+    guard let data = HostData(entry: entry), let path = targets[data],
+      let name = entry.removingPrefix(data.entryPrefix)
+    else { return nil }
+    return "\(path)\(Self.draftSuffix)/\(name)"
+  }
+}

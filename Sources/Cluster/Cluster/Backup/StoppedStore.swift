@@ -1,0 +1,122 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+import StoreClient
+
+/// Temporary members with copies of the data of a stopped host's members, for a backup. Each is a
+/// cluster of its own on loopback, so it needs neither a quorum nor the host's old address.
+final class StoppedStore {
+  private(set) var endpoints: [String] = []
+  private let access: StoreAccess
+  /// It keeps the host from starting during the backup.
+  private let lock: FileDescriptor
+  private var processes: [Process] = []
+
+  private var path: String { access.folder.run + "/stopped-store" }
+
+  /// Returns nil unless the host is stopped, has store data, and reaches no running member.
+  init?(ifNeededBy backup: ClusterBackup) async throws {
+    let (plan, directory) = (backup.plan, backup.directory)
+    let running = try ClusterProcesses(folder: directory)
+    let members = plan.members.filter { MemberData(path: directory.data(of: $0.name)).exists }
+    guard !members.isEmpty, try !running.isSupervised(),
+      try (members.map(\.name) + plan.nodes).allSatisfy({ try running.process($0) == nil })
+    else { return nil }
+    var others = backup
+    others.endpoints = plan.otherEndpoints
+    if (try? await others.newestMember()) != nil { return nil }
+    access = StoreAccess(plan: plan, folder: directory, loop: backup.loop)
+    lock = try ClusterStart(
+      folder: directory, loop: backup.loop, options: try .none(), steps: Steps()
+    ).takeLock()
+    do {
+      try Files.removeTree(path)
+      for member in members { try await start(member) }
+    } catch {
+      remove()
+      throw error
+    }
+    backup.steps?.done("store", "the host is stopped; reading a copy of its data")
+    if !plan.otherEndpoints.isEmpty {
+      complain("Warning: if this host stopped before the others, it lacks their last writes")
+    }
+  }
+
+  func remove() {
+    // If this fails, the processes die with this one, and the next backup removes the files.
+    for process in processes where (try? process.signal(.kill)) != nil { _ = try? process.wait() }
+    try? Files.removeTree(path)
+  }
+
+  private func start(_ member: ClusterPlan.Member) async throws {
+    let data = try copyData(of: member)
+    let (client, peer) = try Self.freeURLs()
+    let flags = [
+      "--data-dir": data, "--listen-client-urls": client, "--advertise-client-urls": client,
+      "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer,
+      "--initial-cluster": "\(member.name)=\(peer)", "--listen-node-urls": "https://127.0.0.1:0",
+    ]
+    let table = try ClusterCommands(access.plan, folder: access.folder).table
+    let original = table[member.name]?.arguments ?? []
+    let arguments = zip(original, original.dropFirst()).map { flags[$0] ?? $1 }
+    let log = try Files.open(data + ".log", [.write, .create])
+    var program = ProcessSpecification("/proc/self/exe", arguments + ["--force-new-cluster"])
+    (program.descriptors, program.deathSignal) = ([nil, log.rawValue, log.rawValue], .kill)
+    let process = try Process.spawn(program)
+    processes.append(process)
+    try log.close()
+    try await awaitMember(process, at: client, log: data + ".log")
+    endpoints.append(client)
+  }
+
+  private func copyData(of member: ClusterPlan.Member) throws -> String {
+    let (source, target) = (access.folder.data(of: member.name), "\(path)/\(member.name)")
+    try Files.makeFolders(target)
+    // The store ignores --force-new-cluster if it finds the file `rescued`.
+    let names = try Files.list(source).filter { MemberData.isCurrent($0) && $0 != "rescued" }
+    let cp = ProcessSpecification(
+      "/bin/cp", ["--archive", "--reflink=auto"] + names.map { "\(source)/\($0)" } + [target])
+    let run = try ProgramRun(cp, input: Bytes(), patience: .seconds(3600))
+    guard run.hasSucceeded else { throw CommandError("cannot copy \(source): \(run.complaint)") }
+    return target
+  }
+
+  private func awaitMember(_ process: Process, at url: String, log: String) async throws {
+    var reason = ""
+    func failure() -> CommandError {
+      let lastLine = (try? Files.read(log))?.text.split(byte: "\n").last ?? ""
+      return CommandError("cannot read the data of the stopped store: \(reason); \(lastLine)")
+    }
+    let store = HostStore(try access.client([url], timeout: .seconds(1)))
+    _ = try await store.closing {
+      try await access.loop.awaiting(within: .seconds(120), failure) { () -> Bool? in
+        if try process.poll() != nil {
+          processes.removeLast()
+          throw failure()
+        }
+        do throws(StoreError) {
+          _ = try await store.records()
+          return true
+        } catch {
+          reason = error.description
+          return nil
+        }
+      }
+    }
+  }
+
+  private static func freeURLs() throws -> (String, String) {
+    let any = SocketAddress(.loopbackV4, port: 0)
+    let first = try Socket.listen(on: any)
+    let second = try Socket.listen(on: any)
+    return (
+      "https://127.0.0.1:\(try first.localAddress().port)",
+      "https://127.0.0.1:\(try second.localAddress().port)"
+    )
+  }
+}
