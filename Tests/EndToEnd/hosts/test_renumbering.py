@@ -88,6 +88,19 @@ class Boot(Case):
         self.assertIn("/data is in /etc/fstab", host.fails(f"{AT_BOOT} --dir /data/keelson"))
         host.run(f"{AT_BOOT} --members 1; keelson down --purge; {AT_BOOT} --members 1")
 
+    @lab.slow(40)
+    def test_a_host_with_an_old_server_list_is_not_taken_for_a_replaced_one(self):
+        c1, c2, c3 = self.machines("c1", "c2", "c3")
+        c1.run(f"keelson init --runtime process --api-address {API_ADDRESS}")
+        servers = (c1.disk / "servers.json").read_bytes()
+        for host in c2, c3:
+            host.join(c1, "all")
+        c1.power_off()
+        (c1.disk / "servers.json").write_bytes(servers)
+        lab.until(lambda: c2.kubectl("get", "--raw=/readyz", "--request-timeout=2s", check=False), c2.logs)
+        c1.power_on()
+        c1.run(AT_BOOT)
+
 
 class FailedHost(Case):
     @lab.slow(60)

@@ -57,7 +57,7 @@ class Trial(Case):
     @lab.slow(25)
     def test_a_copy_does_not_take_a_load_balancer_ip_that_is_in_use(self):
         production, spare = self.machines("c1", "spare")
-        production.run("keelson init --load-balancer-pool 10.50.0.200-10.50.0.210")
+        production.run("keelson init --load-balancer-pool 10.50.0.200")
         production.kubectl("create", "service", "loadbalancer", "web", "--tcp=80")
         lab.until(lambda: "reply from" in spare.run("busybox arping -c1 -w1 -I eth0 10.50.0.200 || true"), production.logs)
         production.run("keelson backup /backup.tar")
@@ -65,6 +65,16 @@ class Trial(Case):
         with spare.partitioned([production]):
             self.assertIn("load balancer IP 10.50.0.200", spare.fails("keelson restore /backup.tar"))
         self.assertFalse((spare.disk / "cluster.json").exists())
+
+    @lab.slow(40)
+    def test_a_restored_host_starts_although_the_original_has_returned(self):
+        original, restored = self.prepare(f"--api-address {API_ADDRESS}")
+        original.power_off()
+        restored.run("keelson restore /backup.tar; keelson store put after restore; keelson down")
+        original.power_on()
+        original.run("keelson up")
+        lab.until(lambda: original.kubectl("get", "--raw=/readyz", check=False), original.logs)
+        self.assertEqual(restored.run("keelson up --no-wait > /dev/null; keelson store get after --print-value-only"), "restore\n")
 
     @lab.slow(35)
     def test_a_copy_reports_an_original_that_has_newer_authorities(self):
@@ -92,7 +102,7 @@ class OtherSite(Case):
         self.assertIn("changed to vxlan", node.run(f"keelson up --server {new.address}"))
         create(new, lab.pod("client", nodeName="new"))
         lab.until(lambda: "hello" in new.kubectl(
-            "exec", "client", "--", "wget", "-T1", "-qO-", new.kubectl("get", "pod", "web", "-ojsonpath={.status.podIP}"),
+            "exec", "client", "--", "timeout", "2", "wget", "-qO-", new.kubectl("get", "pod", "web", "-ojsonpath={.status.podIP}"),
             check=False), node.logs)
 
     @lab.slow(30)

@@ -83,6 +83,8 @@ extension Command {
           say("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
           return 0
         }
+        // A host agent uploads newer CAs only when it connects or when the store changes.
+        _ = try Reconnection(directory: folder, loop: loop).restartHostAgent()
         say("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
         say(
           plan.membership == nil

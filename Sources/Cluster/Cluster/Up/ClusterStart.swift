@@ -5,6 +5,7 @@ import Crypto
 import Daemons
 import EventLoop
 import HTTP
+import JSON
 import Linux
 import NodeAgent
 import NodeAgentCore
@@ -86,6 +87,7 @@ struct ClusterStart {
     observed.servers = membership.servers
     observed.isRemoved = try HostHistory(in: folder).removed.contains(membership.host.uid)
     observed.replacedBy = try RestoreConflict(in: folder).replacedBy
+    observed.hasReplacedServers = try !ReplacedServers(in: folder).addresses.isEmpty
     return observed
   }
 
@@ -176,6 +178,15 @@ struct ClusterStart {
     let probe = APIAddressProbe(plan: plan, directory: folder, loop: loop)
     guard await probe.status(of: "/readyz", at: address, timeout: .milliseconds(500)) == .ok
     else { return }
+    // Other store hosts may have joined just before this one stopped.
+    let client = BootstrapClient(folder: folder, loop: loop)
+    if let server = try? await client.address(of: "\(address)"),
+      let response = try? await client.ask(
+        .registration, ["checksMember": true], plan.withOnlyServer(at: server)),
+      response["hasMember"]?.bool == true
+    {
+      return
+    }
     throw CommandError(.apiAddressServed(address))
   }
 

@@ -11,6 +11,8 @@ public struct StartPlan: Hashable, Sendable {
   public var isRemoved = false
   /// The value of `RestoreConflict.replacedBy`.
   public var replacedBy: IPv4Address?
+  /// Whether this host was restored, and has `ReplacedServers` to notify.
+  public var hasReplacedServers = false
   public var memberDirectory = ""
   /// Whether any member of this host has data.
   public var hasMemberData = false
@@ -30,8 +32,8 @@ public struct StartPlan: Hashable, Sendable {
     case updateFirewall
     /// Applies `RegistrationPlan` and `MemberPlan.requireListed`, if the store responds.
     case checkRegistration
-    /// Fails if a working API server on another host has the API virtual IP. Such a server cannot
-    /// be using this host's member, so it belongs to a restored copy of the cluster.
+    /// Fails if a working API server on another host has the API virtual IP, and its store does not
+    /// list this host's member. It then belongs to a restored copy of the cluster.
     case checkAPIAddress
     /// Applies `MemberPlan.additionSteps`.
     case addMember
@@ -78,7 +80,8 @@ public struct StartPlan: Hashable, Sendable {
     guard !servers.hosts(with: .store, beside: host.name).isEmpty else {
       // The member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
-      return hasMemberData ? [.checkAPIAddress] : []
+      // If the original has returned, a restored host must start to tell it of the restore.
+      return hasMemberData && !hasReplacedServers ? [.checkAPIAddress] : []
     }
     return [.checkRegistration] + (needsData ? [.addMember] : [])
   }

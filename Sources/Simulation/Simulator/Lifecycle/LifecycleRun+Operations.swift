@@ -9,7 +9,10 @@ enum LifecycleOperation: CaseIterable {
 
 extension LifecycleRun {
   mutating func beginCluster() {
+    cluster.terms.leafValidity = .seconds(86_400) * (pick([90, 365, 365, 730]) ?? 365)
     cluster.terms.authorityValidity = cluster.terms.leafValidity * (4 + random.below(3))
+    cluster.hasOneAuthority = random.chance(Ratio(1, in: 5))
+    cluster.hasAPIAddress = random.chance(Ratio(1, in: 2))
     let host = addHost()
     (expected, tasks) = ([host], [.initialize(host)])
   }
@@ -93,7 +96,7 @@ extension LifecycleRun {
   /// The backup is restored behind a firewall while the cluster runs. Then the firewall opens.
   private mutating func beginTrialRestore() {
     let host = addHost()
-    (trialHost, cluster.hosts[host].isFirewalled) = (host, true)
+    (trialHost, cluster.hosts[host].isFirewalled, cluster.hosts[host].isTrial) = (host, true, true)
     cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)
     tasks = [.restore(host), .openFirewall(host)]
   }

@@ -119,7 +119,7 @@ struct Reconnection {
   }
 
   /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
-  private func restartHostAgent() throws -> Bool {
+  func restartHostAgent() throws -> Bool {
     let processes = try ClusterProcesses(folder: directory)
     if let agent = try processes.process(Membership.keeper) {
       try processes.dismiss(agent, named: Membership.keeper)

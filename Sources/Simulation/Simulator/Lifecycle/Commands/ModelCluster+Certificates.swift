@@ -146,7 +146,7 @@ extension ModelCluster {
       next.generation = RestorePlan.authoritiesGeneration(after: next.generation, at: plan.now)
     }
     hasPassedRotationDeadline = false
-    return Self.apply(next, on: host)
+    return Self.apply(next, on: host) + [.write("restart the agent") { $0.restartAgent(on: host) }]
       + others.map { [next] other in .write("copy the CAs") { $0.hosts[other].save(next) } }
   }
 

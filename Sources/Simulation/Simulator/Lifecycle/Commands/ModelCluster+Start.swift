@@ -14,7 +14,10 @@ extension ModelCluster {
       (plan.servers, plan.isRemoved) = (files.servers, files.history.removed.contains(own.uid))
       (plan.hasMemberData, plan.waits) = (files.member != nil, waits)
       plan.replacedBy = files.conflict.replacedBy
-      return try plan.steps().effects { try $0.perform($1, own, on: host) }
+      plan.hasReplacedServers = !files.replacedServers.addresses.isEmpty
+      return try plan.steps().filter { !isRestoring || $0 != .checkAPIAddress }.effects {
+        try $0.perform($1, own, on: host)
+      }
     }
   }
 
@@ -50,9 +53,16 @@ extension ModelCluster {
     case .saveServers:
       let servers = stores[try store(for: host)].records.list.servers
       hosts[host].files.servers = servers
-    case .updateFirewall, .checkAPIAddress, .restartComponents, .labelNode, .updateNode,
-      .checkPodNetwork:
-      break
+    case .checkAPIAddress:
+      let isServed = hosts.indices.contains {
+        hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && !hosts[$0].isTrial
+          && reaches(host, $0) && verifies(host, $0, checksDates: false)
+          && (try? stores[store(for: $0)].members(for: own).entry == nil) == true
+      }
+      if hasAPIAddress, !hosts[host].isTrial, hosts[host].processes == nil, isServed {
+        throw LifecycleError.apiAddressServed(own.address)
+      }
+    case .updateFirewall, .restartComponents, .labelNode, .updateNode, .checkPodNetwork: break
     }
     return []
   }

@@ -12,6 +12,9 @@ struct ModelCluster {
   var backup: ModelBackup?
   var now = WallTime(milliseconds: 1_800_000_000_000)
   var terms = CertificateTerms()
+  /// The settings `--pki simple` and `--api-address`.
+  var hasOneAuthority = false
+  var hasAPIAddress = false
   var bug: LifecycleBug?
   /// The first safety rule that an effect has broken.
   var violation: String?

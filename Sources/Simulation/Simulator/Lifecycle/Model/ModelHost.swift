@@ -15,6 +15,8 @@ struct ModelHost {
   var side = 0
   /// Whether a firewall blocks all traffic of the host.
   var isFirewalled = false
+  /// Whether the host runs a trial restore, which gets no API virtual IP.
+  var isTrial = false
   var clockOffsetMilliseconds: Int64 = 0
   var installedVersion = 1
   /// Nil while the host is stopped.
