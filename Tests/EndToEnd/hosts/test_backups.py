@@ -90,6 +90,19 @@ class Format(Case):
             self.assertEqual(host.run("keelson store get greeting --print-value-only"), "hello\n")
             host.run("keelson store down --purge")
 
+    @lab.slow(20)
+    def test_a_backup_and_a_history_of_the_release_712e0890_open(self):
+        """That release wrote both from a cluster in which a ConfigMap was changed and deleted, and a pod had started once."""
+        host, = self.machines("m1")
+        host.run("gunzip > /backup.tar", input=(SAMPLES / "712e0890-cluster.tar.gz").read_bytes(), text=False)
+        host.run(f"tar -xzC {DIRECTORY}", input=(SAMPLES / "712e0890-history.tar.gz").read_bytes(), text=False)
+        self.assertIn("and 1 volume.", host.run("keelson restore --rehearse /backup.tar"))
+        host.run("keelson restore /backup.tar --volumes")
+        lab.until(lambda: host.run("keelson exec db-0 -- cat /data/log || true") == "start\nstart\n", host.logs)
+        self.assertRegex(host.run("keelson history configmap/deleted"), r'(?s)344 .*created.*"first" -> "second".*371 .*deleted')
+        host.run("keelson undo configmap/deleted --yes")
+        self.assertEqual(host.kubectl("get", "configmap", "deleted", "-ojsonpath={.data.key}"), "second")
+
     @lab.slow(10)
     def test_a_passphrase_file_works_after_an_editor_has_saved_it(self):
         host, = self.machines("m1")
