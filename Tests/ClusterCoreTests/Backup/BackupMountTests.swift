@@ -6,7 +6,8 @@ import Testing
 @Suite struct `A directory on a file system that is not mounted` {
   @Test func `is found in fstab`() {
     let table = FileSystemTable(
-      "UUID=1 / ext4 defaults\r\n#a:/b /mnt nfs\n  a:/b\t/mnt/my\\040share/  nfs noauto\n/x none swap\n")
+      "UUID=1 / ext4 defaults\r\n#a:/b /mnt nfs\n  a:/b\t/mnt/my\\040share/  nfs noauto\n/x none swap\n"
+    )
     #expect(table.mountPoints(containing: "/mnt/my share/backups") == ["/mnt/my share"])
     #expect(table.mountPoints(containing: "/mnt/my share") == ["/mnt/my share"])
     #expect(table.mountPoints(containing: "/mnt/my share2").isEmpty)

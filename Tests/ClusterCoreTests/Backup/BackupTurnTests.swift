@@ -1,5 +1,6 @@
 import Base
 import ClusterCore
+import JSON
 import Testing
 
 @Suite struct `Hosts that take turns with backups` {
@@ -13,7 +14,9 @@ import Testing
     var settings = BackupSettings()
     settings.interval = .seconds(3 * 3600)
     if seed % 2 == 0 { settings.minuteOfDay = random.below(1440) }
-    let phases = (0..<3).map { (host: $0, second: random.below(60)) }.sorted { $0.second < $1.second }
+    let phases = (0..<3).map { (host: $0, second: random.below(60)) }.sorted {
+      $0.second < $1.second
+    }
     var schedules = (0..<3).map {
       BackupSchedule(BackupRecord(host: "c\($0)", interval: nil, since: Self.time(seconds: 0)))
     }
@@ -24,7 +27,8 @@ import Testing
         guard schedules[host].decide(settings, revision: 0, now: now, after: turn) == .backUp else {
           continue
         }
-        turn = BackupTurn(host: "c\(host)", started: now)
+        turn = BackupTurn(
+          BackupTurn(host: "c\(host)", started: now, after: turn, hostCount: 3).json)
         isLost = isLost || host == lost
         guard host != lost else { continue }
         turn?.isFinished = true
@@ -36,15 +40,15 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(10))
-  func `take one per interval, and never two in a row`(seed: UInt64) {
+  func `take one per interval, each host in turn`(seed: UInt64) {
     let taken = backups(seed: seed)
     #expect((8...9).contains(taken.count))
-    #expect(zip(taken, taken.dropFirst()).allSatisfy { $0.host != $1.host })
+    #expect((3...taken.count).allSatisfy { Set(taken[$0 - 3..<$0].map(\.host)).count == 3 })
   }
 
   @Test(arguments: 0..<UInt64(9))
   func `wait at most an hour for a host that has failed`(seed: UInt64) {
     let seconds = [0] + backups(seed: seed, lost: Int(seed % 3)).map(\.second) + [86_400]
-    #expect(zip(seconds, seconds.dropFirst()).allSatisfy { $1 - $0 <= 4 * 3600 + 240 })
+    #expect(zip(seconds, seconds.dropFirst()).allSatisfy { $1 - $0 <= 4 * 3600 + 300 })
   }
 }

@@ -186,7 +186,7 @@ class Schedule(test_backups.Case):
 
 
 class Volumes(test_backups.Case):
-    DESCRIBE = """python3 -c 'import os, zlib
+    DESCRIBE = """/usr/bin/python3 -c 'import os, zlib
 for name in [b".", *sorted(os.listdir(b"."))]:
     s = os.lstat(name)
     attributes = {a: os.getxattr(name, a) for a in sorted(os.listxattr(name, follow_symlinks=False))}
@@ -194,7 +194,7 @@ for name in [b".", *sorted(os.listdir(b"."))]:
     print(name, s.st_mode, s.st_uid, s.st_gid, s.st_nlink, s.st_mtime_ns, s.st_blocks < 999, attributes, data)' """
     FILL = """touch $(printf 'not\\377utf8'); echo x > file; ln file hard; ln -s /etc/passwd soft; mkfifo fifo; mkdir dir
         truncate -s 64m sparse; echo x >> sparse; chown 1234:5678 file .; chmod 4750 file; chmod 2770 .
-        python3 -c 'import os, struct
+        /usr/bin/python3 -c 'import os, struct
 os.setxattr("file", "user.note", b"a\\0b")
 os.setxattr("file", "security.capability", struct.pack("<5I", 0x2000000, 1024, 0, 0, 0))
 entries = (1, 7, -1), (2, 5, 4321), (4, 5, -1), (16, 5, -1), (32, 0, -1)

@@ -4,6 +4,7 @@ import io
 import json
 import struct
 import subprocess
+import sys
 import tarfile
 
 import lab
@@ -67,7 +68,7 @@ for step in range(1, 10**9):
         directory = f"/proc/{host.pid}/root{self.path(host, name)}"
         lab.run("sh", "-ec", f"head -c {self.BLOCKS * self.BLOCK_BYTES} /dev/zero > random; mkdir -m 751 old"
                 "; head -c 9m /dev/urandom > old/large; chown 12:34 old old/large", cwd=directory)
-        writer = self.enterContext(subprocess.Popen(["python3", "-c", self.WRITER], cwd=directory))
+        writer = self.enterContext(subprocess.Popen([sys.executable, "-c", self.WRITER], cwd=directory))
         self.addCleanup(writer.kill)
         member = lab.run("sh", "-c", f"grep -l {uid} /proc/[0-9]*/cgroup; true").stdout.split()[-1].split("/")[2]
         for group in lab.run("find", "/sys/fs/cgroup", "-path", f"*{uid}*", "-name", "cgroup.procs").stdout.split():
@@ -206,6 +207,23 @@ class Transfer(Case):
         self.wait_on(control, "db-0", target)
         self.assertEqual(self.numbers(control)[:len(before)], before)
 
+    @lab.slow(40)
+    def test_pods_never_start_with_only_some_of_their_claims_restored(self):
+        host, = self.machines("m1")
+        host.run("keelson init")
+        self.start(host, host, *map(claim, "ab"), stateful_set("pair", "exec sleep 3600", ["a", "b"]))
+        mark = f"echo {{}} | tee {self.path(host, 'a')}/mark {self.path(host, 'b')}/mark"
+        host.run(f"{mark.format('saved')}; keelson backup /backup.tar --volumes; {mark.format('later')}")
+        write(host, "/usr/local/bin/tar", b'#!/bin/sh\nmkdir /once && exec /usr/bin/tar "$@"\n')
+        host.run("chmod +x /usr/local/bin/tar")
+        restore = "keelson restore /backup.tar --claim default/a --claim default/b --yes"
+        for _ in range(2):
+            self.assertIn("stay Pending", host.fails(restore))
+            self.assertIn("volume-transfer", self.volume(host, "a", ".spec.nodeAffinity"))
+        host.run(f"rm /usr/local/bin/tar; {restore}")
+        self.wait_on(host, "pair-0", host)
+        self.assertEqual(host.kubectl("exec", "pair-0", "--", "cat", "/a/mark", "/b/mark"), "saved\nsaved\n")
+
     @lab.slow(30)
     def test_a_move_that_would_strand_a_pod_is_refused(self):
         host, = self.machines("m1")
@@ -216,9 +234,13 @@ class Transfer(Case):
                {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"}, "spec": bare})
         host.kubectl("wait", "--for=create", "pod/pair-0")
         host.kubectl("wait", "--for=condition=Ready", "pod/bare", "pod/pair-0")
-        host.kubectl("uncordon", "n2")
         move = "keelson hosts move-claim --yes --node n2"
-        self.assertIn("also uses the PVC default/b", host.fails(f"{move} default/a"))
+        self.assertIn("cordoned", host.fails(f"{move} default/a default/b"))
+        host.kubectl("uncordon", "n2")
+        host.kubectl("taint", "node", "n2", "gpu:NoSchedule")
+        self.assertIn("does not tolerate", host.fails(f"{move} default/a default/b"))
+        host.kubectl("taint", "node", "n2", "gpu-")
+        lab.until(lambda: "also uses the PVC default/b" in host.fails(f"{move} default/a"), "the removal of the taints")
         self.assertIn("has no controller", host.fails(f"{move} default/c"))
         self.assertIn("does not exist", host.fails(f"{move} default/d"))
         host.run(f"{move} default/a default/b")

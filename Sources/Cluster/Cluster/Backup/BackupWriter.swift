@@ -16,6 +16,19 @@ final class BackupWriter {
   /// Whether a write fails if it would use the `BackupReserve`.
   var keepsReserve = false
 
+  /// An error of the archive. Unlike an error of the data's source, it ends the backup.
+  struct Failure: Error {
+    let cause: any Error
+
+    static func wrapping(_ body: () throws -> Void) throws {
+      do {
+        try body()
+      } catch {
+        throw Failure(cause: error)
+      }
+    }
+  }
+
   /// The suffix of an archive that is being written, or whose writer was killed.
   static let partialSuffix = ".partial"
 

@@ -24,9 +24,11 @@ final class StoppedStore {
     let (plan, directory) = (backup.plan, backup.directory)
     let running = try ClusterProcesses(folder: directory)
     let members = plan.members.filter { MemberData(path: directory.data(of: $0.name)).exists }
-    guard !members.isEmpty, try !running.isSupervised(),
-      try (members.map(\.name) + plan.nodes).allSatisfy({ try running.process($0) == nil })
-    else { return nil }
+    func isStopped() throws -> Bool {
+      try !running.isSupervised()
+        && (members.map(\.name) + plan.nodes).allSatisfy { try running.process($0) == nil }
+    }
+    guard !members.isEmpty, try isStopped() else { return nil }
     var others = backup
     others.endpoints = plan.otherEndpoints
     if (try? await others.newestMember()) != nil { return nil }
@@ -34,6 +36,8 @@ final class StoppedStore {
     lock = try ClusterStart(
       folder: directory, loop: backup.loop, options: try .none(), steps: Steps()
     ).takeLock()
+    // The host may have started before the lock was taken.
+    guard try isStopped() else { return nil }
     do {
       try Files.removeTree(path)
       for member in members { try await start(member) }

@@ -8,7 +8,7 @@ import NodeAgentCore
 ///     container-files/<layer name>/<container>_<replica>_<n>/
 ///         upper, work     the directories of the overlay
 ///         owner           the UID of the last pod that used the layer
-///         namespace       the UID of that pod's namespace, unless an earlier release wrote the layer
+///         namespace       the UID of that pod's namespace, unless the layer is older
 ///
 /// The replicas of a Deployment have no index, so each takes a layer that no other one uses.
 struct KeptLayers: Sendable {

@@ -21,6 +21,7 @@ final class VolumeUploads {
   /// It has one thread, so the requests and the expiry run in order.
   private var worker: WorkerPool?
   private var expiry: LoopTimer?
+  private var activeRequests = 0
 
   private typealias Operation = @Sendable () throws(HostFailure) -> JSONValue
 
@@ -42,10 +43,14 @@ final class VolumeUploads {
       throw StreamRefusal(.internalServerError, "cannot start a thread")
     }
     if let timer = expiry.take() { loop.cancel(timer) }
-    expiry = loop.schedule(after: Self.retention) { [weak self] in self?.removeArchives() }
+    activeRequests += 1
     loop.offload(to: worker) {
       Result(catching: operation)
-    } completion: { [server] result in
+    } completion: { [self] result in
+      activeRequests -= 1
+      if activeRequests == 0 {
+        expiry = loop.schedule(after: Self.retention) { [weak self] in self?.removeArchives() }
+      }
       switch result {
       case .success(let json):
         server.respond(.ok, ["content-type": "application/json"], body: Bytes(json.text()), on: id)

@@ -45,6 +45,9 @@ struct ClaimTransfer {
         throw CommandError(
           "Keelson did not provision the volume \(volume.name) of the PVC \(claim)")
       }
+      if try await Self.isEphemeral(claim, in: store) {
+        throw CommandError("the PVC \(claim) is an ephemeral volume, which is deleted with its pod")
+      }
       items.append(Item(claim: claim, volume: volume, source: source, target: node ?? source))
     }
     (self.items, self.access, self.store, self.steps) = (items, access, store, steps)
@@ -61,6 +64,11 @@ struct ClaimTransfer {
       volume.json["spec"]?["claimRef"]?["uid"]?.string == object.meta.uid
     else { return nil }
     return ProvisionedVolume(volume)
+  }
+
+  private static func isEphemeral(_ claim: ClaimName, in store: HostStore) async throws -> Bool {
+    let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
+    return try await ObjectAccess(client: store.client).object(key)?.meta.controller?.kind == "Pod"
   }
 
   /// Returns a client for a node that is connected and responds.
@@ -91,17 +99,33 @@ struct ClaimTransfer {
           advice: "delete the pod first")
       }
       let claims = ClaimPods.claims(of: pod)
-      let target = items.first { claims.contains($0.claim) }?.target
+      guard let item = items.first(where: { claims.contains($0.claim) }) else { continue }
+      if item.source != item.target, let reason = try await mismatch(of: pod, on: item.target) {
+        throw CommandError(
+          "the pod \(title) could not start on \(item.target): \(reason)",
+          advice: "fix that, choose another node, or scale the workload to 0 first")
+      }
       for claim in claims where !items.contains(where: { $0.claim == claim }) {
-        guard let node = try await Self.volume(of: claim, in: store)?.node, node != target else {
-          continue
-        }
+        guard let node = try await Self.volume(of: claim, in: store)?.node, node != item.target,
+          try await !Self.isEphemeral(claim, in: store)
+        else { continue }
         throw CommandError(
           "the pod \(title) also uses the PVC \(claim), which would stay on \(node)",
           advice: "name that PVC too")
       }
     }
     return users.map(ClaimPods.title)
+  }
+
+  /// Returns why the scheduler would never choose the node. Free resources can still change.
+  private func mismatch(of pod: StoredObject, on name: String) async throws -> String? {
+    guard let node = try await objects.object(ObjectKey(.node, name: name)),
+      let demands = pod.pod?.demands
+    else { return nil }
+    if node.json["spec"]?["unschedulable"] == true { return "the node is cordoned" }
+    if !demands.selects(node.meta) { return "its node selector or node affinity excludes the node" }
+    return demands.untolerated(node.node?.taints ?? []) { $0 != .preferNoSchedule }
+      .map { "it does not tolerate the taint \($0.key)" }
   }
 
   func startUploads() async throws -> [ClaimName: VolumeUpload] {
@@ -119,8 +143,11 @@ struct ClaimTransfer {
     async throws
   {
     var installed: [(item: Item, data: NodeDirectory.RestoredVolume)] = []
+    // A database must not start with its tables from one time and its log from another.
+    let replacesSeveral = items.count > 1 && items.contains { $0.source == $0.target }
+    var mayBeMixed = replacesSeveral && items.contains { $0.volume.transfer != nil }
     do {
-      try await update { $0.block(for: id) }
+      for item in items { try await update(item) { $0.block(for: id) } }
       steps.done("volume", "new pods wait; after an interruption, run this command again")
       var lost: Set<String> = []
       for node in Set(items.filter { $0.source != $0.target }.map(\.source)) {
@@ -131,18 +158,14 @@ struct ClaimTransfer {
         guard let upload = uploads[item.claim] else { continue }
         let source = try await complete(item)
         try await requireExclusiveUse()
+        mayBeMixed = replacesSeveral
         installed.append((item, try upload.install(from: source)))
       }
       try await requireExclusiveUse()
       for (item, data) in installed { try await switchOver(item, to: data) }
     } catch {
-      // A database must not start with its tables from one time and its log from another.
-      if items.count > 1, installed.contains(where: { $0.item.source == $0.item.target }) {
-        complain("Warning: some data was replaced, so the pods wait until this command succeeds")
-        throw error
-      }
-      // If this fails too, the next run takes over the block.
-      try? await unblock(onlyOwn: true)
+      if !mayBeMixed, (try? await unblock(onlyOwn: true)) != nil { throw error }
+      complain("Warning: pods that use these PVCs may stay Pending until this command succeeds")
       throw error
     }
     for item in items where item.source != item.target { await discardSource(of: item) }
@@ -150,18 +173,24 @@ struct ClaimTransfer {
 
   /// Lets pods use the volumes again where they are.
   func unblock(onlyOwn: Bool) async throws {
-    try await update { volume in
-      if let node = volume.node, !onlyOwn || volume.transfer == id { volume.place(on: node) }
+    var failure: (any Error)?
+    for item in items {
+      do {
+        try await update(item) { volume in
+          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.place(on: node) }
+        }
+      } catch {
+        failure = error
+      }
     }
+    if let failure { throw failure }
   }
 
-  private func update(_ change: (inout ProvisionedVolume) -> Void) async throws {
-    for item in items {
-      while true {
-        var volume = try await current(item)
-        change(&volume)
-        if try await volume.save(objects) { break }
-      }
+  private func update(_ item: Item, _ change: (inout ProvisionedVolume) -> Void) async throws {
+    while true {
+      var volume = try await current(item)
+      change(&volume)
+      if try await volume.save(objects) { return }
     }
   }
 

@@ -1,3 +1,4 @@
+import AddOnBundles
 import Base
 import ClusterCore
 import CommandKit
@@ -27,31 +28,33 @@ struct HostDataBackup {
 
   /// `destination` is the directory of the archive.
   func write(to writer: BackupWriter, on destination: String) throws {
-    let addOns = Files.exists(directory.addOns) ? try Files.list(directory.addOns).sorted() : []
+    let addOns = AddOn.all.map(\.name)
     var omissions = ""
     for data in [.history] + addOns.map(HostData.addOn) {
       guard let root = data.path(plan, in: directory), Files.exists(root) else { continue }
-      let files: [File]
       do {
-        files = try open(data, in: root)
+        let files = try open(data, in: root)
         try requireSpace(for: files, on: destination)
+        for file in files { try copy(file, as: data.entryPrefix + file.name, to: writer) }
+        if !files.isEmpty { steps?.done("data", "saved \(data)") }
+      } catch let error as BackupWriter.Failure {
+        throw error.cause
       } catch {
         let reason = (error as? CommandError)?.message ?? "cannot read \(root): \(error)"
         omissions += "\(data): \(reason.filter { !$0.isNewline })\n"
-        continue
       }
-      for file in files {
-        try writer.begin(data.entryPrefix + file.name)
-        for offset in stride(from: 0, to: file.sizeBytes, by: 1 << 20) {
-          let count = Int(min(1 << 20, file.sizeBytes - offset))
-          try writer.write(file.descriptor.read(count, at: offset))
-        }
-      }
-      if !files.isEmpty { steps?.done("data", "saved \(data)") }
     }
     guard !omissions.isEmpty else { return }
     try writer.begin(HostData.omissionsPath)
     try writer.write(Bytes(omissions))
+  }
+
+  private func copy(_ file: File, as entry: String, to writer: BackupWriter) throws {
+    try BackupWriter.Failure.wrapping { try writer.begin(entry) }
+    for offset in stride(from: 0, to: file.sizeBytes, by: 1 << 20) {
+      let part = try file.descriptor.read(Int(min(1 << 20, file.sizeBytes - offset)), at: offset)
+      try BackupWriter.Failure.wrapping { try writer.write(part) }
+    }
   }
 
   /// Opens all files while none is added or removed. Their writers only append to them or replace
@@ -107,7 +110,10 @@ extension HostData {
 }
 
 extension BackupArchive {
+  /// Omits a directory whose copy failed halfway.
   var hostData: [HostData] {
-    Set(entries.compactMap { HostData(entry: $0.path) }).sorted { $0.entryPrefix < $1.entryPrefix }
+    Set(entries.compactMap { HostData(entry: $0.path) })
+      .filter { data in !omittedHostData.contains { $0.hasPrefix(bytes: "\(data):") } }
+      .sorted { $0.entryPrefix < $1.entryPrefix }
   }
 }

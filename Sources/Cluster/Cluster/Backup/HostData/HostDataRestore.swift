@@ -3,7 +3,8 @@ import ClusterCore
 import CommandKit
 import Linux
 
-/// Restores the `HostData` that this host lacks. Each directory appears complete or not at all.
+/// Restores the `HostData` that this host lacks. Each directory appears complete or not at all, and
+/// the cluster is restored even without it.
 struct HostDataRestore {
   private let archive: BackupArchive
   private let steps: Steps
@@ -22,12 +23,25 @@ struct HostDataRestore {
     }
   }
 
-  var requiredBytes: UInt64 {
-    archive.entries.filter { draftPath(of: $0.path) != nil }.reduce(0) { $0 + $1.sizeBytes }
+  func install() {
+    guard !targets.isEmpty else { return }
+    do {
+      try extract()
+      for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
+        try Files.syncFileSystem(of: path + Self.draftSuffix)
+        try Files.rename(path + Self.draftSuffix, to: path)
+        try Files.syncFolder(Files.folder(of: path))
+        steps.done("data", "restored \(data)")
+      }
+    } catch {
+      for (data, path) in targets where (try? Files.list(path))?.isEmpty != false {
+        try? Files.removeTree(path + Self.draftSuffix)
+        complain("Warning: the restore continues without \(data): \(error)")
+      }
+    }
   }
 
-  func install() throws {
-    guard !targets.isEmpty else { return }
+  private func extract() throws {
     for path in targets.values { try Files.removeTree(path + Self.draftSuffix) }
     var file: FileDescriptor?
     try archive.read(prefix: HostData.prefix) { event in
@@ -36,19 +50,11 @@ struct HostDataRestore {
         guard let path = draftPath(of: entry) else { return }
         try Files.makeFolders(Files.folder(of: path))
         file = try Files.open(path, [.write, .create, .exclusive])
-      case .contents(let bytes): try file?.write(bytes)
+      case .contents(let bytes):
+        guard let path = file?.procPath else { return }
+        try BackupReserve.check(writing: bytes.count, to: path)
+        try file?.write(bytes)
       case .end: file = nil
-      }
-    }
-    for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
-      do throws(Errno) {
-        try Files.syncFileSystem(of: path + Self.draftSuffix)
-        try Files.rename(path + Self.draftSuffix, to: path)
-        try Files.syncFolder(Files.folder(of: path))
-        steps.done("data", "restored \(data)")
-      } catch {
-        // The directory may be a mount point, and the cluster can start without this data.
-        complain("Warning: \(data) is in \(path + Self.draftSuffix), not in \(path): \(error)")
       }
     }
   }

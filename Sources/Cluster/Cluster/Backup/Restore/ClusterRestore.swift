@@ -47,7 +47,7 @@ struct ClusterRestore {
     let preflight = RestorePreflight(
       archive: archive, target: target, directory: directory, loop: loop)
     observed.respondingHosts = try await preflight.respondingHosts(isNewHost: observed.isNewHost)
-    observed.requiredBytes = store.requiredBytes + (try hostData(of: target).requiredBytes)
+    observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
     observed.mayLoseEncryption =
@@ -81,7 +81,8 @@ struct ClusterRestore {
     case .installFiles:
       try RestoredFiles(archive: archive, target: target, directory: directory, steps: steps)
         .install()
-      try hostData(of: target).install()
+      try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
+        .install()
     case .replaceStore: try store.replace()
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
@@ -96,10 +97,6 @@ struct ClusterRestore {
       try Files.remove(directory.restoreJournalFile)
       try Files.syncFolder(directory.run)
     }
-  }
-
-  private func hostData(of target: RestoreTarget) throws -> HostDataRestore {
-    try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
   }
 
   private func start(isStoreOnly: Bool) throws -> ClusterStart {

@@ -29,7 +29,6 @@ struct Reconnection {
       throw CommandError("--server \(server) is this host", advice: "omit the flag")
     }
     let response = try await fetchServers(from: address, plan)
-    try adoptOverlay(in: response, steps: start.steps)
     plan = try ClusterPlan.existing(in: directory)
     start.server = address
     if let api = response["api"], start.change.apiAddress == nil {
@@ -55,6 +54,7 @@ struct Reconnection {
         }
       }
     }
+    try adoptOverlay(in: response, steps: start.steps)
     try lock.unlock()
   }
 
@@ -88,7 +88,8 @@ struct Reconnection {
     if let problem = plan.routingProblems.first { throw problem }
     try stop.run()
     try Files.replace(directory.clusterFile, with: plan.encoded)
-    steps.done("overlay", "changed to \(overlay.rawValue)")
+    steps.done(
+      "overlay", "changed to \(overlay.rawValue); the host is stopped until it starts again")
   }
 
   /// A certificate renewal returns the server list, and registers a node that the store lacks. The

@@ -38,7 +38,8 @@ struct ScheduledBackup {
     do {
       let success = try await attempt(&schedule, &turn, isForced: isForced)
       try save(schedule)
-      await turn.finish(hasSucceeded: true)
+      // Another host may reach the nodes that this one could not.
+      await turn.finish(hasSucceeded: success?.omittedVolumes?.failure == nil)
       await publish(schedule.record)
       return success
     } catch {

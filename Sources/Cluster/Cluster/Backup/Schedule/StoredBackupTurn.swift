@@ -27,7 +27,9 @@ struct StoredBackupTurn {
 
   /// Returns false if another host has started a backup since `read`.
   mutating func begin(at now: WallTime) async -> Bool {
-    let turn = BackupTurn(host: access.plan.hostName, started: now)
+    let turn = BackupTurn(
+      host: access.plan.hostName, started: now, after: last,
+      hostCount: access.plan.others(with: .controlPlane).count + 1)
     guard let response = await replace(with: turn.json) else { return true }
     if response.succeeded { (own, revision) = (turn, response.header?.revision ?? 0) }
     return response.succeeded

@@ -26,11 +26,6 @@ struct VolumeBackup {
 
   static func path(ofPart part: Int) -> String { "\(BackupFormat.volumesPrefix)\(part).tar" }
 
-  /// An error of the archive. Unlike the error of a node, it ends the backup.
-  private struct WriteFailure: Error {
-    let cause: any Error
-  }
-
   func write(to writer: BackupWriter, endpoints: [String]) async throws -> VolumeIndex {
     try plan.requireControlPlane()
     let store = HostStore(
@@ -78,7 +73,7 @@ struct VolumeBackup {
           index.volumes.append(volume)
           steps?.done("volume", "copied \(volume.claim) from \(volume.node)")
         }
-      } catch let error as WriteFailure {
+      } catch let error as BackupWriter.Failure {
         throw error.cause
       } catch let error as CommandError {
         for volume in remaining where affected.contains(volume.name) {
@@ -105,11 +100,9 @@ struct VolumeBackup {
   ) throws -> [String] {
     var path: String? = Self.path(ofPart: part)
     let names = try agent.download(volume) { bytes in
-      do {
+      try BackupWriter.Failure.wrapping {
         if let path = path.take() { try writer.begin(path) }
         try writer.write(bytes)
-      } catch {
-        throw WriteFailure(cause: error)
       }
     }
     guard names.contains(volume), path == nil else {

@@ -88,8 +88,9 @@ public struct BackupSchedule: Hashable, Sendable {
     guard Self.isDue(settings, since: record.lastSuccess?.time, now: now) else { return false }
     guard let turn, turn.isFinished else { return true }
     guard Self.isDue(settings, since: turn.started, now: now) else { return false }
-    // Another host goes first, so that the loss of one host does not lose all recent backups.
-    let delay = turn.host == record.host ? min(BackupTurn.delay, settings.interval / 10) : .zero
+    // The host with the oldest backup goes first. Each backup has only its own host's add-on data,
+    // and the loss of one host must not lose all recent backups.
+    let delay = min(BackupTurn.delay, settings.interval / 10) * turn.rank(of: record.host)
     let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
     return Self.isDue(settings, since: turn.started, now: earlier)
   }

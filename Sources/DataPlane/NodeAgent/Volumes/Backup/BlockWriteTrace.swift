@@ -27,14 +27,23 @@ struct TraceDirectory {
 }
 
 /// The completed writes to a block device, from the kernel's tracepoint `block_rq_complete`.
-final class BlockWriteTrace {
+///
+/// The kernel's buffer is small, so a thread empties it regularly.
+final class BlockWriteTrace: Sendable {
   private let pipe: FileDescriptor
   private let statisticsFile: String
-  /// The device's count of written sectors, as far as the events account for it.
-  private var expectedSectors: UInt64
+  private let sizeBytes: UInt64
+  private let state: Guarded<State>
+
+  private struct State {
+    /// Nil if events were lost.
+    var blocks: BlockSet?
+    /// The device's count of written sectors, as far as the events account for it.
+    var sectors: UInt64
+  }
 
   /// Starts to record. `device` is a name such as `loop0`.
-  init(device: String, in directory: TraceDirectory) throws(Errno) {
+  init(device: String, sizeBytes: UInt64, in directory: TraceDirectory) throws(Errno) {
     let block = "/sys/block/" + device
     let numbers = Files.kernelText(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
     // Without the statistics, nothing would show that events are missing.
@@ -53,26 +62,42 @@ final class BlockWriteTrace {
     }
     let sectors = try Self.writtenSectors(in: block + "/stat")
     pipe = try Files.open(instance + "/trace_pipe", [.read, .nonblocking])
-    (statisticsFile, expectedSectors) = (block + "/stat", sectors)
+    (statisticsFile, self.sizeBytes) = (block + "/stat", sizeBytes)
+    state = Guarded(State(blocks: nil, sectors: sectors))
+    try Thread.start(name: "block-trace") { [weak self] in
+      guard var timer = try? Epoll() else { return }
+      var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+      while self?.readEvents() != nil { try? timer.wait(milliseconds: 50, into: &events) }
+    }
   }
 
-  /// Passes on the bytes that were written since the last call. Returns false if some are missing.
-  func read(_ body: (Range<UInt64>) -> Void) throws(Errno) -> Bool {
+  /// Returns the blocks that were written since the last call. Returns nil at the first call, and
+  /// if some are unknown.
+  func takeBlocks() throws(Errno) -> BlockSet? {
     let written = try Self.writtenSectors(in: statisticsFile)
-    var isComplete = true
-    // Each read returns whole lines.
-    while case let lines = try nextLines(), !lines.isEmpty {
-      for line in lines {
-        guard let bytes = Self.bytes(ofEvent: line) else {
-          isComplete = false
-          continue
+    readEvents()
+    return state.with { state in
+      defer {
+        state = State(blocks: .init(sizeBytes: sizeBytes), sectors: max(state.sectors, written))
+      }
+      return state.sectors >= written ? state.blocks : nil
+    }
+  }
+
+  private func readEvents() {
+    state.with { state in
+      do throws(Errno) {
+        // Each read returns whole lines.
+        while case let lines = try nextLines(), !lines.isEmpty {
+          for bytes in lines.map(Self.bytes(ofEvent:)) {
+            state.sectors += UInt64(bytes?.count ?? 0) / 512
+            if let bytes { state.blocks?.insert(bytes) } else { state.blocks = nil }
+          }
         }
-        expectedSectors += (bytes.upperBound - bytes.lowerBound) / 512
-        body(bytes)
+      } catch {
+        state.blocks = nil
       }
     }
-    defer { expectedSectors = max(expectedSectors, written) }
-    return isComplete && expectedSectors >= written
   }
 
   /// Parses `block_rq_complete: 7,0 WS () 2048 + 8 [0]`. Returns nil for a report of lost events.

@@ -32,7 +32,7 @@ struct DirectoryCopy: VolumeCopy {
     else { return }
     // A write to a mapped page sets the file's time only if the page is clean.
     try trying(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
-    for file in files {
+    for file in files where !Files.exists("\(work)/\(file.version)") {
       // A file that was removed or cannot be read is left to the last step.
       try? copyInAdvance(file)
     }

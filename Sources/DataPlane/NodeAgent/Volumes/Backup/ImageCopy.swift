@@ -13,9 +13,6 @@ final class ImageCopy: VolumeCopy {
   private let target: FileDescriptor
   private let sizeBytes: UInt64
   private var trace: BlockWriteTrace?
-  private var pending: BlockSet
-  /// Whether `pending` is incomplete, so that all used blocks must be copied.
-  private var needsFullCopy = true
   private var isTargetEmpty = true
 
   private static let passesMax = 8
@@ -37,8 +34,8 @@ final class ImageCopy: VolumeCopy {
     let target = try Files.open(copy.file, [.write, .create, .exclusive])
     let size = try source.status().size
     try target.truncate(to: size)
-    trace = try BlockWriteTrace(device: device, in: tracing)
-    (self.original, self.copy, sizeBytes, pending) = (original, copy, size, .init(sizeBytes: size))
+    trace = try BlockWriteTrace(device: device, sizeBytes: size, in: tracing)
+    (self.original, self.copy, sizeBytes) = (original, copy, size)
     self.root = root
     self.source = source
     self.target = target
@@ -83,11 +80,7 @@ final class ImageCopy: VolumeCopy {
 
   /// Returns the number of bytes that had to be copied.
   private func copyPending(deadline: Instant?) throws(Errno) -> UInt64 {
-    try readTrace()
-    var blocks = exchange(&pending, with: BlockSet(sizeBytes: sizeBytes))
-    if exchange(&needsFullCopy, with: false) {
-      blocks = BlockSet(sizeBytes: sizeBytes, except: try root.freeExtents())
-    }
+    let blocks = if let written = try trace?.takeBlocks() { written } else { try usedBlocks() }
     var (total, checked): (UInt64, UInt64) = (0, 0)
     for range in blocks.ranges {
       if total >= checked {
@@ -96,8 +89,6 @@ final class ImageCopy: VolumeCopy {
         if deadline == nil { try target.syncData() }
         checked = total + Self.stepBytes
         try Files.requireSpace(Self.stepBytes, for: copy.file)
-        // The kernel's buffer is small.
-        try readTrace()
       }
       let bytes = try source.read(range.count, at: range.lowerBound)
       guard bytes.count == range.count else { throw .inputOutput }
@@ -111,7 +102,7 @@ final class ImageCopy: VolumeCopy {
     return total
   }
 
-  private func readTrace() throws(Errno) {
-    if try trace?.read({ pending.insert($0) }) != true { needsFullCopy = true }
+  private func usedBlocks() throws(Errno) -> BlockSet {
+    BlockSet(sizeBytes: sizeBytes, except: try root.freeExtents())
   }
 }

@@ -51,7 +51,8 @@ struct VolumeSnapshot: Sendable {
       for volume in volumes { try volume.lend { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
-      for copy in copies { try copy.copyWhileRunning() }
+      // The first volumes have changed again by the time that the last one is copied.
+      for copy in copies + copies.dropLast() { try copy.copyWhileRunning() }
       let group = try group(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }
       var isConsistent = false
