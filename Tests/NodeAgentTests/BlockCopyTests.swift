@@ -25,7 +25,8 @@ import Testing
     var written = BlockSet(sizeBytes: size)
     for range in ranges { written.insert(range) }
     let all = stride(from: 0, to: size, by: Int(Self.block)).map { $0..<min($0 + Self.block, size) }
-    #expect(blocks(in: written) == all.filter { ranges.contains(where: $0.overlaps) }.map(\.lowerBound))
+    #expect(
+      blocks(in: written) == all.filter { ranges.contains(where: $0.overlaps) }.map(\.lowerBound))
     let used = all.filter { block in
       ([block.lowerBound] + ranges.map(\.upperBound)).contains { byte in
         block.contains(byte) && !ranges.contains { $0.contains(byte) }

@@ -12,10 +12,10 @@ import supplies
 from fickle_registry import entry, tar
 
 
-def image() -> bytes:
-    """Returns an image in the format of `docker save`."""
+def image(*tools: str) -> bytes:
+    """Returns an image in the format of `docker save`, with the server, psql and further tools."""
     root, programs = Path(supplies.postgresql()), "usr/lib/postgresql/15/bin"
-    binaries = [root / programs / name for name in ("postgres", "initdb", "psql")]
+    binaries = [root / programs / name for name in ("postgres", "initdb", "psql", *tools)]
     libraries = set(re.findall(r"(/\S+) \(0x", lab.run("ldd", *map(str, binaries)).stdout))
     users = Path(f"{lab.SCRATCH}/passwd")
     users.write_text("postgres:x:999:999::/:/bin/sh\n")
