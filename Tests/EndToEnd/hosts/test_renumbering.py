@@ -60,6 +60,7 @@ class Addresses(Case):
         c2.join(c1, "control-plane,node")
         c1.kubectl("create", "-f-", input=json.dumps(lab.pod("idle")))
         c1.kubectl("wait", "--for=condition=Ready", "pod/idle")
+        self.assertIn("must be an unused address", c1.fails("keelson up --api-address 10.50.0.255"))
         c1.run("keelson up --api-address 10.50.0.101")
         c2.run(f"keelson up --server {c1.address}")
         lab.until(lambda: c2.kubectl("get", "endpoints", "kubernetes", "-ojsonpath={..ip}", check=False) == "10.50.0.101", c2.logs)

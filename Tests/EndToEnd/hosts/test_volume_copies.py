@@ -159,6 +159,30 @@ class Transfer(Case):
             self.assertEqual([path.name for path in old.disk.glob("nodes/*/volumes/*")], [".deleted"])
         self.assertIn("No space left", source.fails(f"head -c 40m /dev/zero > {self.path(control, 'data')}/full"))
 
+    @lab.slow(50)
+    def test_a_move_can_be_repeated_after_the_restore_of_an_older_backup(self):
+        control, _, target = self.cluster()
+        move = "keelson hosts move-claim default/data --node n2 --yes"
+        control.run(f"keelson backup /backup.tar; {move}")
+        target.run(f"echo newest > {self.path(control, 'data')}/mark")
+        control.run("keelson restore /backup.tar --yes")
+        lab.until(lambda: "move-claim" in control.run("keelson why pvc/data || true"), control.logs)
+        self.await_ready(control, [target])
+        self.assertIn("already has", lab.until(lambda: control.run(f"{move} > /out 2>&1 && cat /out || true"), control.logs))
+        self.wait_on(control, "db-0", target)
+        self.assertEqual(control.kubectl("exec", "db-0", "--", "cat", "/data/mark"), "newest\n")
+
+    @lab.slow(25)
+    def test_a_restore_during_an_expansion_has_the_new_size(self):
+        host, = self.machines("m1")
+        host.run("setpriv --bounding-set=-sys_resource keelson init")
+        self.start(host, host, claim("data"), stateful_set("db", "exec sleep 3600", ["data"]))
+        host.run("keelson backup /backup.tar --volumes")
+        host.kubectl("patch", "pvc", "data", "-p", json.dumps({"spec": {"resources": {"requests": {"storage": "64Mi"}}}}))
+        host.kubectl("wait", "--for=condition=FileSystemResizePending", "pvc/data")
+        host.run("keelson restore /backup.tar --claim default/data --yes")
+        host.run(f"head -c 40m /dev/zero > {self.path(host, 'data')}/large")
+
     @lab.slow(60)
     def test_a_claim_returns_to_a_backup_on_its_node_and_on_another(self):
         control, source, target = self.cluster()
@@ -243,6 +267,11 @@ class Transfer(Case):
         lab.until(lambda: "also uses the PVC default/b" in host.fails(f"{move} default/a"), "the removal of the taints")
         self.assertIn("has no controller", host.fails(f"{move} default/c"))
         self.assertIn("does not exist", host.fails(f"{move} default/d"))
+        create(host, claim("j"), {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "job"}, "spec": {"template": {
+            "spec": stateful_set("job", "exec sleep 3600", ["j"], restartPolicy="Never",
+                                 nodeSelector={"kubernetes.io/hostname": "n1"})["spec"]["template"]["spec"]}}})
+        lab.until(lambda: host.kubectl("get", "job", "job", "-ojsonpath={.status.ready}") == "1", host.logs)
+        self.assertIn("could fail the Job", host.fails(f"{move} default/j"))
         host.run(f"{move} default/a default/b")
         host.kubectl("rollout", "status", "statefulset/pair")
         self.assertEqual(host.kubectl("get", "pod", "pair-0", "-ojsonpath={.spec.nodeName}"), "n2")

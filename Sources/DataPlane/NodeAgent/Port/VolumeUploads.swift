@@ -11,8 +11,9 @@ import Transport
 ///     POST /volumes/<name>/upload?id&offset                 stores a part of a tar archive
 ///     POST /volumes/<name>/install?id&size&source&capacity  creates the volume from the archive
 ///     POST /volumes/<name>/discard                          sets the volume's data aside
+///     POST /volumes/<name>/inspect                          describes the volume, if it exists
 ///
-/// `install` also accepts `unlimitedReason`, and responds with that and the volume's `path`.
+/// `install` also accepts `unlimitedReason`. A description has that and the volume's `path`.
 final class VolumeUploads {
   private let server: HTTPServer
   private let node: NodeDirectory
@@ -70,6 +71,9 @@ final class VolumeUploads {
         return [:]
       }
     }
+    if action == "inspect" {
+      return { () throws(HostFailure) in try node.existingVolume(volume).map(Self.json) ?? [:] }
+    }
     guard let upload = query["id"], Self.isName(upload) else { return nil }
     let archive = "\(node.resolved.uploadsPath)/\(volume).\(upload).tar"
     if action == "upload", let offset = query["offset"].flatMap({ UInt64($0) }) {
@@ -95,11 +99,15 @@ final class VolumeUploads {
       let data = try node.restoreVolume(
         volume, bytes: capacity, unlimitedReason: reason, from: archive, source: source,
         replaces: true)
-      return [
-        "path": .string(data.path),
-        "unlimitedReason": data.unlimitedReason.map(JSONValue.string) ?? .null,
-      ]
+      return Self.json(data)
     }
+  }
+
+  private static func json(_ data: NodeDirectory.RestoredVolume) -> JSONValue {
+    [
+      "path": .string(data.path),
+      "unlimitedReason": data.unlimitedReason.map(JSONValue.string) ?? .null,
+    ]
   }
 
   /// A part can be sent again, but must not leave a gap.

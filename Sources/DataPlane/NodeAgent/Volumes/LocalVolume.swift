@@ -221,7 +221,8 @@ struct LocalVolume {
     guard isPlainFolder || Files.exists(image.file) else {
       throw HostFailure(
         "the volume data in \(folder) is missing: restore that directory, or delete the "
-          + "PersistentVolumeClaim")
+          + "PersistentVolumeClaim; if the PVC was moved after a backup that was then restored, "
+          + "run 'keelson hosts move-claim' again")
     }
     if isPlainFolder { return .ready(path: data, unlimitedBecause: try read(reasonFile)) }
     let lock = try lock()

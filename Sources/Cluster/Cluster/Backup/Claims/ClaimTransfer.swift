@@ -63,7 +63,10 @@ struct ClaimTransfer {
       let volume = try await objects.object(ObjectKey(.persistentVolume, name: name)),
       volume.json["spec"]?["claimRef"]?["uid"]?.string == object.meta.uid
     else { return nil }
-    return ProvisionedVolume(volume)
+    var provisioned = ProvisionedVolume(volume)
+    let request = object.json["spec"]?["resources"]?["requests"]?["storage"]
+    provisioned.requestedBytes = Quantity(json: request)?.value ?? 0
+    return provisioned
   }
 
   private static func isEphemeral(_ claim: ClaimName, in store: HostStore) async throws -> Bool {
@@ -83,8 +86,9 @@ struct ClaimTransfer {
     } catch let error as CommandError {
       throw CommandError(
         "cannot use the node \(node): \(error.message)",
-        advice: "start the node, or choose another one with --node; the volume of a lost node "
-          + "needs 'keelson restore FILE --claim'")
+        advice: items.contains { $0.target == node }
+          ? "start that node, or choose another one with --node"
+          : "start that node; if it is lost, use 'keelson restore FILE --claim'")
     }
   }
 
@@ -97,6 +101,11 @@ struct ClaimTransfer {
         throw CommandError(
           "the pod \(title) uses the volume, and has no controller that would replace it",
           advice: "delete the pod first")
+      }
+      if let job = pod.meta.controller, job.kind == "Job" {
+        throw CommandError(
+          "the pod \(title) uses the volume, and its deletion could fail the Job \(job.name)",
+          advice: "wait for the Job, or suspend it")
       }
       let claims = ClaimPods.claims(of: pod)
       guard let item = items.first(where: { claims.contains($0.claim) }) else { continue }
@@ -137,11 +146,23 @@ struct ClaimTransfer {
     return uploads
   }
 
-  /// Stops the pods, and switches each claim to the data of its upload. `complete` sends the rest
-  /// of the upload, and returns the volume's name in the archive.
-  func run(_ uploads: [ClaimName: VolumeUpload], complete: (Item) async throws -> String)
-    async throws
-  {
+  /// Returns the data that a claim's target has although its own node has none or was removed.
+  /// That is the state after the restore of a backup from before a move.
+  func dataOnlyOnTarget(of item: Item) async throws -> NodeDirectory.RestoredVolume? {
+    func data(on node: String) async throws -> NodeDirectory.RestoredVolume? {
+      .init(try await agent(of: node).send("inspect", volume: item.volume.name, [:]))
+    }
+    guard let found = try await data(on: item.target) else { return nil }
+    guard try await store.hasNode(item.source) else { return found }
+    return try await data(on: item.source) == nil ? found : nil
+  }
+
+  /// Stops the pods, and switches each claim to its `existing` data or to that of its upload.
+  /// `complete` sends the rest of the upload, and returns the volume's name in the archive.
+  func run(
+    _ uploads: [ClaimName: VolumeUpload], existing: [ClaimName: NodeDirectory.RestoredVolume] = [:],
+    complete: (Item) async throws -> String
+  ) async throws {
     var installed: [(item: Item, data: NodeDirectory.RestoredVolume)] = []
     // A database must not start with its tables from one time and its log from another.
     let replacesSeveral = items.count > 1 && items.contains { $0.source == $0.target }
@@ -155,7 +176,8 @@ struct ClaimTransfer {
       }
       try await pods.stop(lostNodes: lost, loop: access.loop, steps: steps)
       for item in items {
-        guard let upload = uploads[item.claim] else { continue }
+        if let data = existing[item.claim] { installed.append((item, data)) }
+        guard existing[item.claim] == nil, let upload = uploads[item.claim] else { continue }
         let source = try await complete(item)
         try await requireExclusiveUse()
         mayBeMixed = replacesSeveral
@@ -168,7 +190,9 @@ struct ClaimTransfer {
       complain("Warning: pods that use these PVCs may stay Pending until this command succeeds")
       throw error
     }
-    for item in items where item.source != item.target { await discardSource(of: item) }
+    for item in items where item.source != item.target && existing[item.claim] == nil {
+      await discardSource(of: item)
+    }
   }
 
   /// Lets pods use the volumes again where they are.

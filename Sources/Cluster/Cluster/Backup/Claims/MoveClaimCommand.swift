@@ -1,5 +1,6 @@
 import Base
 import CommandKit
+import NodeAgent
 
 extension Command {
   static let hostsMoveClaim = Command(
@@ -30,7 +31,9 @@ extension Command {
           try await transfer(of: moving.map(\.claim)).move(isConfirmed: values.boolean("yes"))
         }
         try await transfer(of: staying.map(\.claim)).unblock(onlyOwn: false)
-        for item in staying { steps.done("volume", "\(item.claim) is already on \(node)") }
+        for item in staying {
+          steps.done("volume", "\(item.claim) is on \(node), and pods can use it")
+        }
       }
       return 0
     }
@@ -39,14 +42,24 @@ extension Command {
 
 extension ClaimTransfer {
   fileprivate func move(isConfirmed: Bool) async throws {
-    for item in items { _ = try await agent(of: item.source) }
+    var existing: [ClaimName: NodeDirectory.RestoredVolume] = [:]
+    for item in items {
+      existing[item.claim] = try await dataOnlyOnTarget(of: item)
+      if existing[item.claim] == nil {
+        _ = try await agent(of: item.source)
+      } else {
+        complain(
+          "Warning: the data of \(item.claim) is not on \(item.source), so the PVC gets the data "
+            + "that \(item.target) already has")
+      }
+    }
     let (uploads, pods) = (try await startUploads(), try await checkPods())
     if !isConfirmed, !pods.isEmpty {
       try confirm(
         "the move", which: "stops the pods \(pods.joined(separator: ", ")) until the data is copied"
       )
     }
-    try await run(uploads) { item in
+    try await run(uploads, existing: existing) { item in
       _ = try await agent(of: item.source).download(item.volume.name) {
         try uploads[item.claim]?.write($0)
       }

@@ -35,11 +35,10 @@ final class VolumeUpload {
     ]
     parameters["unlimitedReason"] = volume.unlimitedReason
     let response = try agent.send("install", volume: volume.name, parameters)
-    guard let path = response?["path"]?.string else {
+    guard let data = NodeDirectory.RestoredVolume(response) else {
       throw CommandError("the node agent sent an invalid response")
     }
-    return NodeDirectory.RestoredVolume(
-      path: path, unlimitedReason: response?["unlimitedReason"]?.string)
+    return data
   }
 
   private func flush() throws {

@@ -8,10 +8,12 @@ import StoreClient
 /// A change of the node of a PersistentVolume that Keelson has provisioned.
 struct ProvisionedVolume {
   var json: JSONObject
+  /// The size that the claim requests. During an expansion, it is above the volume's capacity.
+  var requestedBytes: Int64 = 0
   private let object: StoredObject
 
-  /// The label that a blocked volume's node affinity requires. No node has it.
-  private static let blockingLabel = "keelson.dev/volume-transfer"
+  /// The start of the node name that a blocked volume's node affinity requires.
+  private static let blockPrefix = "running-or-interrupted-volume-transfer-"
 
   init(_ object: StoredObject) {
     (self.object, json) = (object, object.json)
@@ -20,20 +22,20 @@ struct ProvisionedVolume {
   var name: String { object.meta.name }
   /// Nil if Keelson did not provision the volume.
   var node: String? { object.meta.annotations[VolumeBackup.nodeAnnotation] }
-  var capacityBytes: Int64 { Quantity(json: json["spec"]?["capacity"]?["storage"])?.value ?? 0 }
+  var capacityBytes: Int64 {
+    max(Quantity(json: json["spec"]?["capacity"]?["storage"])?.value ?? 0, requestedBytes)
+  }
   var unlimitedReason: String? { object.meta.annotations[VolumeBackup.unlimitedAnnotation] }
 
   /// The identifier of the `ClaimTransfer` that has blocked the volume.
   var transfer: String? {
     let terms = json["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]
-    let requirement = terms?[0]?["matchExpressions"]?[0]
-    return requirement?["key"]?.string == Self.blockingLabel
-      ? requirement?["values"]?[0]?.string : nil
+    return terms?[0]?["matchFields"]?[0]?["values"]?[0]?.string?.removingPrefix(Self.blockPrefix)
   }
 
   /// Keeps the scheduler from starting pods that use the volume.
   mutating func block(for transfer: String) {
-    require(Self.blockingLabel, toBe: transfer, in: "matchExpressions")
+    require(node: Self.blockPrefix + transfer)
   }
 
   func requireBlocked(by id: String) throws {
@@ -47,7 +49,7 @@ struct ProvisionedVolume {
     json.edit("metadata") {
       $0.edit("annotations") { $0[VolumeBackup.nodeAnnotation] = .string(target) }
     }
-    require("metadata.name", toBe: target, in: "matchFields")
+    require(node: target)
   }
 
   /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
@@ -60,9 +62,10 @@ struct ProvisionedVolume {
     return try await access.client.txn(request).succeeded
   }
 
-  private mutating func require(_ key: String, toBe value: String, in list: String) {
-    var term = JSONObject()
-    term[list] = [["key": .string(key), "operator": "In", "values": [.string(value)]]]
-    json.edit("spec") { $0["nodeAffinity"] = ["required": ["nodeSelectorTerms": [.object(term)]]] }
+  private mutating func require(node: String) {
+    let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
+    json.edit("spec") {
+      $0["nodeAffinity"] = ["required": ["nodeSelectorTerms": [["matchFields": [name]]]]]
+    }
   }
 }

@@ -27,6 +27,7 @@ struct HostChangeRunner {
         "--address, --api-address and --roles require a host of a multi-host cluster",
         advice: "see 'keelson help host-changes'")
     }
+    if start.change.apiAddress != nil, start.server == nil { try plan.requireControlPlane() }
     request.hasToken = start.change.token != nil
     request.forcesNewCluster = start.forcesNewCluster
     request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true

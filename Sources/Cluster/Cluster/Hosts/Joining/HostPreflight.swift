@@ -148,7 +148,11 @@ struct HostPreflight {
     }
     guard let address = membership.apiAddress else { return lacks }
     if Machine.userID != 0 { lacks.append("assigning the API virtual IP requires root") }
-    if !membership.hostNetwork.contains(address) || address == membership.host.address {
+    let network = membership.hostNetwork
+    let broadcast = network.first.bits | UInt32.max >> UInt32(network.prefixLength)
+    let isReserved =
+      network.prefixLength < 31 && [network.first.bits, broadcast].contains(address.bits)
+    if !network.contains(address) || address == membership.host.address || isReserved {
       lacks.append(
         "--api-address \(address) must be an unused address in this host's subnet "
           + "\(membership.hostNetwork)")
