@@ -68,7 +68,8 @@ class Revocation(machines.Case):
 
     def check_removal(self, revoked, kept, restarted_ports=()):
         """Removes the host, and returns the output. Each client is a port with a certificate and its key."""
-        self.assertEqual(self.accepted(revoked + kept), [True] * len(revoked + kept))
+        # A server can still be restarting after the last host joined, which closes its connections.
+        lab.until(lambda: all(self.accepted(revoked + kept)), "all certificates to be accepted before the removal")
         lasting = [client for client in kept if client[0] not in restarted_ports]
         closing, staying = ([self.connect(*client) for client in clients] for clients in (revoked, lasting))
         said = self.control.run("keelson hosts remove old --force")
