@@ -139,7 +139,9 @@ class Checklist(s3_backups.Case):
         production[0].run("keelson token create")
         for host in production[0], spare:
             lab.until(lambda host=host: "DuplicateCluster" in findings(host), host.logs)
-        self.assertEqual([host.name for host in production if not host.is_sound() and findings(host) != ["DuplicateCluster"]], [])
+        for host in production:
+            if not host.is_sound():
+                self.assertEqual(findings(host), ["DuplicateCluster"], host.run("keelson status || true"))
         self.assertEqual(self.keys(), objects)
         spare.power_off()
 
