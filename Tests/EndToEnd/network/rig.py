@@ -100,6 +100,15 @@ class Host:
     def ip(self, *commands):
         self.within(run, "ip", "-batch", "-", input="\n".join(commands) + "\n")
 
+    def add_address(self, address, device):
+        self.ip(f"address add {address} dev {device}")
+        self.await_address(address.partition("/")[0])
+
+    def await_address(self, address):
+        """A kernel thread activates a new IPv6 address. Until then, packets for it are dropped."""
+        until(lambda: self.within(run, "ip", "-6" if ":" in address else "-4", "route", "show",
+                                  "table", "local", address).stdout, f"the address {address}")
+
 
 class Rig:
     """The namespaces. The node and every pod but `client` serve TCP and UDP on `TARGET_PORT`."""
@@ -149,6 +158,9 @@ class Rig:
             configure(pod, POD_GATEWAY, pod.address)
         # A link drops what it is given until the kernel has noticed its carrier.
         until(lambda: run("ip", "link").stdout.count("state UP") == len(pods) + 2, "the links")
+        if IS_IPV6:
+            for host in (self.node, self.outside, self.far, *pods):
+                host.await_address(host.address)
 
     def listen(self, host, kind=TCP, port=TARGET_PORT, address=""):
         """Returns a server's socket, which serves until it is closed."""

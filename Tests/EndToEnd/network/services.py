@@ -92,7 +92,7 @@ class Paths(Case):
         self.assert_arrives(rig.outside, (SECOND_NODE_ADDRESS, self.node_port), rig.a)
         self.assert_refused(rig.node, (LOOPBACK, self.node_port))
         added = (own("192.0.2.7"), self.node_port)
-        rig.node.ip(f"address add {own('192.0.2.7/24')} dev uplink")
+        rig.node.add_address(own("192.0.2.7/24"), "uplink")
         until(lambda: rules.endpoints(mode).get(("udp", *added)), "the new address")
         # The rules that hide the client may follow those that pick the endpoint.
         self.serve(rig.b)
@@ -303,7 +303,7 @@ class Changes(Case):
 
     def test_a_udp_flow_follows_the_endpoints(self):
         # The address's owner refuses for as long as no Service takes its traffic.
-        rig.outside.ip(f"address add {self.external} dev lo")
+        rig.outside.add_address(self.external, "lo")
         flows = [self.enterContext(rig.connect(rig.client, *target, UDP))
                  for target in self.targets()]
         for flow in flows:
