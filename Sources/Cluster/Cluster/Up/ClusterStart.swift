@@ -145,7 +145,8 @@ struct ClusterStart {
     return CommandError(
       "this host's clock (\(now.rfc3339)) is earlier than the creation of the cluster's CA "
         + "(\(created.rfc3339)), so no certificate is valid here",
-      advice: "correct the clock, then run the command again")
+      advice: "correct the clock; if it is already correct, run 'keelson certs replace-ca' on a "
+        + "control plane host")
   }
 
   private func checkSchedulerFile() throws {
