@@ -121,6 +121,17 @@ class Schedule(test_backups.Case):
         host.run("keelson restore /backup --passphrase-file /rotated")
         self.assertEqual(host.run("keelson store get secret --print-value-only"), "plain-text-value\n")
 
+    @lab.slow(10)
+    def test_a_backup_of_a_stopped_host_names_the_missing_store_key(self):
+        host, = self.machines("m1")
+        keys = f"{DIRECTORY}/pki/store-encryption.key"
+        host.run(f"mkdir -m 700 {DIRECTORY}/pki; openssl rand -base64 32 > {keys}"
+                 f"; keelson store up --members 1; keelson store down; mv {keys} /key")
+        error = host.fails("keelson backup /backup")
+        self.assertIn(f"check {keys}", error)
+        self.assertNotIn("deadline", error)
+        self.assertIn("verified", host.run(f"mv /key {keys}; keelson backup /backup"))
+
     @lab.slow(30)
     def test_hosts_without_the_key_or_without_a_control_plane_write_no_plain_backup(self):
         s1, c1, c2 = self.machines("s1", "c1", "c2")

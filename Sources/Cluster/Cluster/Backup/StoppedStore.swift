@@ -94,13 +94,17 @@ final class StoppedStore {
     var reason = ""
     func failure() -> CommandError {
       let lastLine = (try? Files.read(log))?.text.split(byte: "\n").last ?? ""
-      return CommandError("cannot read the data of the stopped store: \(reason); \(lastLine)")
+      return CommandError(
+        "cannot read the data of the stopped store: \(reason)\n  | \(lastLine)",
+        advice: "if the store is encrypted, check \(access.folder.key("store-encryption")); "
+          + "otherwise take the backup on another host")
     }
     let store = HostStore(try access.client([url], timeout: .seconds(1)))
     _ = try await store.closing {
       try await access.loop.awaiting(within: .seconds(120), failure) { () -> Bool? in
         if try process.poll() != nil {
           processes.removeLast()
+          reason = "the store member has exited"
           throw failure()
         }
         do throws(StoreError) {
