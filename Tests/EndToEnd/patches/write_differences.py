@@ -35,7 +35,8 @@ REASONS = {
     r"\n- 422 .*Required value.*\n\+ 500 failed to create typed patch object|\n- 200 \n\+ 500 .*declared merge key":
         "Keelson rejects a list element without its key before validation, with another status.",
     rf"^ServiceAccount\n.*/secrets.*{SAME}$": "Kubernetes discards all managed fields if a list element has no key.",
-    r"^(CustomResourceDefinition|FlowSchema)\n.*\n- 409 Operation cannot": "A controller in kube-apiserver wrote the status first.",
+    r"^(APIService|CustomResourceDefinition|FlowSchema)\n.*\n- 409 Operation cannot":
+        "A controller in kube-apiserver wrote the status first.",
     r"\n- 20. \n\+ 422 (LimitRange|CSIStorageCapacity).*must be (greater than or equal to 0|an integer)"
     r"|\n- 20. \n\+ 422 .*(nodeStageSecretRef|topologySpreadConstraints\[.\].topologyKey|matchAttribute, distinctAttribute)":
         "Keelson rejects a value that Kubernetes accepts but cannot use.",
