@@ -184,10 +184,14 @@ class Machine:
             "; cat /proc/[0-9]*/comm 2> /dev/null | grep -E 'keelson|runc' || true").splitlines())
 
 
+def faketime_library():
+    lab.need("faketime", "faketime")
+    return next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))
+
+
 def with_clock(offset):
     """Returns a command prefix. The faketime program fails if a killed process with the same PID has left its semaphore."""
-    lab.need("faketime", "faketime")
-    return "env", f"LD_PRELOAD={next(Path('/usr/lib').glob('*/faketime/libfaketime.so.1'))}", f"FAKETIME={offset}"
+    return "env", f"LD_PRELOAD={faketime_library()}", f"FAKETIME={offset}"
 
 
 def swift_libraries():

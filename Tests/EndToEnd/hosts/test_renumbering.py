@@ -6,7 +6,7 @@ import json
 import lab
 import machines
 from machines import API_ADDRESS
-from test_backups import DIRECTORY, Case, findings
+from test_backups import DIRECTORY, Case, findings, write
 
 ROUTER = "10.60.0.254"
 AT_BOOT = "keelson up --pid-file /run/keelson.pid"
@@ -125,4 +125,6 @@ class FailedHost(Case):
         control.run("keelson init --runtime process")
         node.join(control)
         node.run("keelson down")
-        self.assertIn("correct the clock", node.fails(" ".join(machines.with_clock("-50y")) + " keelson up"))
+        # At full size, the machine's root lacks the library.
+        write(node, "/faketime.so", machines.faketime_library().read_bytes())
+        self.assertIn("correct the clock", node.fails("LD_PRELOAD=/faketime.so FAKETIME=-50y keelson up"))
