@@ -27,7 +27,7 @@ class Monitored(machines.Case):
         lab.until(lambda: {rule["health"] for group in get("rules").get("groups", []) for rule in group["rules"]} == {"ok"},
                   lambda: get("rules"), 90)
         second.power_off()
-        self.assertEqual(lab.until(firing, lambda: get("alerts"), 180), [
+        self.assertEqual(lab.until(firing, lambda: f"an alert: {get('rules')}\n{first.logs()}", 180), [
             {"alertname": "StoreHasNoLeader", "severity": "critical", "job": "kube-etcd", "instance": f"{first.address}:2379"}])
 
     @lab.slow(20)
