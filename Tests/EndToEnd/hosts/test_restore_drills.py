@@ -111,13 +111,17 @@ class OtherSite(Case):
         old.run("keelson up --members 1; keelson addon enable monitoring")
         old.kubectl("create", "configmap", "deleted", "--from-literal=key=value")
         old.kubectl("delete", "configmap", "deleted")
-        query = "busybox wget -qO- 'http://127.0.0.1:9090/api/v1/query?query=up&time={}' || true"
-        time = lab.until(lambda: json.loads(old.run(query.format("")) or "{}").get("data", {}).get("result"), old.logs)[0]["value"][0]
+
+        def query(host, time=""):
+            return lab.run("nsenter", f"--target={host.pid}", "--net", "curl", "-sf",
+                           f"127.0.0.1:9090/api/v1/query?query=up&time={time}", check=False).stdout
+
+        time = lab.until(lambda: json.loads(query(old) or "{}").get("data", {}).get("result"), old.logs)[0]["value"][0]
         self.assertIn("the data of the add-on monitoring", old.run("keelson down; keelson backup /backup.tar"))
         write(new, "/backup.tar", read(old, "/backup.tar"))
         new.run("keelson restore /backup.tar; keelson undo configmap/deleted --yes")
         self.assertEqual(new.kubectl("get", "configmap", "deleted", "-ojsonpath={.data.key}"), "value")
-        lab.until(lambda: '"__name__":"up"' in new.run(query.format(time)), new.logs)
+        lab.until(lambda: '"__name__":"up"' in query(new, time), new.logs)
 
     @lab.slow(30)
     def test_a_lost_worker_in_another_subnet_does_not_prevent_a_restore(self):
