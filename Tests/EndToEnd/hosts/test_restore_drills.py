@@ -59,7 +59,8 @@ class Trial(Case):
         production, spare = self.machines("c1", "spare")
         production.run("keelson init --load-balancer-pool 10.50.0.200")
         production.kubectl("create", "service", "loadbalancer", "web", "--tcp=80")
-        lab.until(lambda: "reply from" in spare.run("busybox arping -c1 -w1 -I eth0 10.50.0.200 || true"), production.logs)
+        arping = "busybox", "arping", "-c1", "-w1", "-I", "switch", "10.50.0.200"
+        lab.until(lambda: "reply from" in lab.run(*arping, check=False).stdout, production.logs)
         production.run("keelson backup /backup.tar")
         write(spare, "/backup.tar", read(production, "/backup.tar"))
         with spare.partitioned([production]):
