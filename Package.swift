@@ -59,11 +59,11 @@ let table = [
   Row("Regex", "Protocols", .pure, ["Base"], excluded: ["generate_scripts.pl"]),
   Row("COpenSSL", "Protocols", .systemLibrary),
   Row(
-    "Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"],
+    "Cryptography", "Protocols", .shell, ["Base", "JSON", "COpenSSL"],
     excluded: ["Bcrypt/generate.py"]),
 
   Row("EventLoop", "Runtime", .shell, ["Base", "Linux"]),
-  Row("Transport", "Runtime", .shell, ["Base", "Linux", "HTTP", "Crypto", "EventLoop"]),
+  Row("Transport", "Runtime", .shell, ["Base", "Linux", "HTTP", "Cryptography", "EventLoop"]),
 
   Row("Raft", "Store", .pure, ["Base"]),
   Row("WAL", "Store", .pure, ["Base", "Raft"]),
@@ -74,20 +74,20 @@ let table = [
   Row(
     "StoreServer", "Store", .shell,
     [
-      "Base", "Linux", "JSON", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "Raft",
+      "Base", "Linux", "JSON", "Protobuf", "HTTP", "Cryptography", "EventLoop", "Transport", "Raft",
       "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
     ]),
   Row("StoreClientCore", "Store", .pure, ["Base", "Protobuf", "EtcdAPI"]),
   Row(
     "StoreClient", "Store", .shell,
     [
-      "Base", "Linux", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI",
+      "Base", "Linux", "Protobuf", "HTTP", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
       "StoreClientCore",
     ]),
   Row(
     "StoreCommands", "Store", .shell,
     [
-      "Base", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Crypto", "EventLoop", "Transport",
+      "Base", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Cryptography", "EventLoop", "Transport",
       "EtcdAPI", "StoreClient",
     ]),
   Row("Informers", "Store", .pure, ["Base", "EtcdAPI"]),
@@ -112,7 +112,7 @@ let table = [
   Row("KubeClientCore", "Kubernetes", .pure, ["Base", "JSON", "HTTP"]),
   Row(
     "KubeClient", "Kubernetes", .shell,
-    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore"]),
+    ["Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "KubeClientCore"]),
 
   Row(
     "ReconcilerKit", "ControlPlane", .pure,
@@ -156,14 +156,15 @@ let table = [
   Row(
     "APIServer", "ControlPlane", .shell,
     [
-      "Base", "Linux", "JSON", "Deflate", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient",
+      "Base", "Linux", "JSON", "Deflate", "HTTP", "Cryptography", "EventLoop", "Transport",
+      "StoreClient",
       "EtcdAPI", "Objects", "APIServerCore", "ClusterHistory",
     ]),
 
   Row("ImageStoreCore", "DataPlane", .pure, ["Base", "JSON", "HTTP", "Regex"]),
   Row(
     "ImageStore", "DataPlane", .shell,
-    ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "ImageStoreCore"]),
+    ["Base", "Linux", "HTTP", "Cryptography", "EventLoop", "Transport", "ImageStoreCore"]),
   Row(
     "NodeNetworkCore", "DataPlane", .pure,
     ["Base", "Netlink", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel"],
@@ -171,7 +172,7 @@ let table = [
   Row(
     "NodeNetwork", "DataPlane", .shell,
     [
-      "Base", "Netlink", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport",
+      "Base", "Netlink", "Linux", "JSON", "HTTP", "DNS", "Cryptography", "EventLoop", "Transport",
       "EtcdAPI", "StoreClient", "Objects", "NetworkModel", "NodeNetworkCore",
     ]),
   Row(
@@ -183,7 +184,7 @@ let table = [
   Row(
     "NodeAgent", "DataPlane", .shell,
     [
-      "Base", "Netlink", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Crypto", "EventLoop",
+      "Base", "Netlink", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Cryptography", "EventLoop",
       "Transport", "StoreClient", "Objects", "PodHistory", "ImageStoreCore", "ImageStore",
       "NodeNetworkCore", "NodeAgentCore",
     ]),
@@ -206,7 +207,7 @@ let table = [
   Row(
     "ACME", "AddOns", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Objects",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "Objects",
       "KubeClientCore", "KubeClient", "ReconcilerKit", "ControllerRuntime", "ACMECore",
     ]),
   Row("PromQL", "AddOns", .pure, ["Base", "JSON", "Regex"]),
@@ -216,7 +217,7 @@ let table = [
   Row(
     "Monitoring", "AddOns", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "KubeClientCore",
       "KubeClient", "PromQL", "MonitoringCore",
     ]),
   Row(
@@ -228,7 +229,7 @@ let table = [
   Row(
     "Delivery", "AddOns", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "KubeClientCore",
       "KubeClient", "ImageStoreCore", "ImageStore", "DeliveryCore",
     ]),
   Row("DockerCore", "AddOns", .pure, ["Base", "JSON", "Objects", "KubeClientCore", "PromQL"]),
@@ -250,7 +251,7 @@ let table = [
   Row(
     "Dashboard", "AddOns", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EtcdAPI", "StoreClient", "Objects",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EtcdAPI", "StoreClient", "Objects",
       "ReconcilerKit", "Registry", "Reconcilers", "APIServerCore", "APIServer",
     ], excluded: ["Assets/Web"], plugins: ["EmbedPlugin"]),
   Row(
@@ -264,7 +265,8 @@ let table = [
   Row(
     "CommandKit", "Cluster", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI", "StoreClient",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
+      "StoreClient",
       "StoreCommands", "Objects", "Schemas", "NetworkModel", "KubeClient", "ReconcilerKit",
       "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent",
@@ -273,7 +275,7 @@ let table = [
   Row(
     "Daemons", "Cluster", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport", "EtcdAPI",
+      "Base", "Linux", "JSON", "HTTP", "DNS", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
       "StoreServer", "StoreClient", "Objects", "NetworkModel", "KubeClient", "ReconcilerKit",
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
@@ -283,7 +285,8 @@ let table = [
   Row(
     "Cluster", "Cluster", .shell,
     [
-      "Base", "Netlink", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI",
+      "Base", "Netlink", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport",
+      "EtcdAPI",
       "StoreServer", "StoreClient", "Objects", "Schemas", "NetworkModel", "KubeClientCore",
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
@@ -311,7 +314,8 @@ let table = [
   Row(
     "CLI", "Programs", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI", "StoreServer",
+      "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
+      "StoreServer",
       "StoreClientCore", "StoreClient", "StoreCommands", "Objects", "Schemas", "NetworkModel",
       "PodHistory", "KubeClientCore", "KubeClient", "ReconcilerKit", "Registry", "Reconcilers",
       "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
@@ -325,7 +329,7 @@ let table = [
 
   Row(
     "Benchmark", "Bench", .shell,
-    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport"]),
+    ["Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport"]),
   Row("apibench", "Bench", .program, ["Base", "Linux", "JSON", "EventLoop", "Benchmark"]),
   Row(
     "controlbench", "Bench", .program,
@@ -337,11 +341,12 @@ let table = [
   Row(
     "netbench", "Bench", .program,
     [
-      "Base", "Netlink", "Linux", "JSON", "Crypto", "EventLoop", "EtcdAPI", "StoreClient",
+      "Base", "Netlink", "Linux", "JSON", "Cryptography", "EventLoop", "EtcdAPI", "StoreClient",
       "Objects", "NetworkModel", "Benchmark",
     ]),
   Row(
-    "podbench", "Bench", .program, ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
+    "podbench", "Bench", .program,
+    ["Base", "Linux", "JSON", "Cryptography", "EventLoop", "Benchmark"]),
   Row(
     "registrybench", "Bench", .program,
     [
@@ -361,11 +366,11 @@ let tests: [String: [String]] = [
   "BaseTests": [],
   "CELTests": [],
   "CLICoreTests": [],
-  "ClusterCoreTests": ["Crypto"],
+  "ClusterCoreTests": ["Cryptography"],
   "ClusterHistoryTests": ["Simulator"],
   "ConformanceTests": ["APIServer", "NodeAgent"],
   "ControllerRuntimeCoreTests": [],
-  "CryptoTests": ["Linux"],
+  "CryptographyTests": ["Linux"],
   "DNSTests": [],
   "DeflateTests": [],
   "DeliveryCoreTests": [],

@@ -1,5 +1,5 @@
 import Base
-import Crypto
+import Cryptography
 public import EventLoop
 import JSON
 import Linux

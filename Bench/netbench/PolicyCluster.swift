@@ -1,6 +1,6 @@
 import Base
 import Benchmark
-import Crypto
+import Cryptography
 import EventLoop
 import JSON
 import Linux

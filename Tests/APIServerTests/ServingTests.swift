@@ -1,7 +1,7 @@
 import APIServer
 import APIServerCore
 import Base
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 import Linux

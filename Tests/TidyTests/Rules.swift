@@ -130,11 +130,11 @@ enum Rules {
   static func unsafety(_ file: SourceFile) -> [Violation] {
     if file.isTest { return [] }
     let unsafePlaces = [
-      "Sources/Base/Linux/", "Sources/Protocols/Crypto/", "Sources/Base/Base/Bytes/",
+      "Sources/Base/Linux/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Bytes/",
       "Sources/Base/Base/Memory/", "Sources/Runtime/EventLoop/",
     ]
     let uncheckedPlaces = [
-      "Sources/Runtime/EventLoop/", "Sources/Protocols/Crypto/", "Sources/Base/Base/Memory/",
+      "Sources/Runtime/EventLoop/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Memory/",
     ]
     var found: [Violation] = []
     var usesUnsafe = false

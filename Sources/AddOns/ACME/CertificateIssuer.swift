@@ -1,7 +1,7 @@
 import ACMECore
 import Base
 import ControllerRuntime
-import Crypto
+import Cryptography
 public import EventLoop
 import JSON
 public import KubeClient

@@ -1,5 +1,5 @@
 public import Base
-import Crypto
+import Cryptography
 import JSON
 import Linux
 

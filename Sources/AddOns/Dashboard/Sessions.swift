@@ -1,6 +1,6 @@
 import APIServerCore
 import Base
-import Crypto
+import Cryptography
 import HTTP
 import JSON
 import StoreClient

@@ -1,6 +1,6 @@
 import APIServerCore
 import Base
-import Crypto
+import Cryptography
 public import EventLoop
 import HTTP
 public import Linux

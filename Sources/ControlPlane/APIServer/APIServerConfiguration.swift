@@ -1,6 +1,6 @@
 public import APIServerCore
 import Base
-public import Crypto
+public import Cryptography
 public import Linux
 
 /// How one API server is run.

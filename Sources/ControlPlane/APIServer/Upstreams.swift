@@ -1,6 +1,6 @@
 import APIServerCore
 import Base
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 import Linux

@@ -1,5 +1,5 @@
 import Base
-public import Crypto
+public import Cryptography
 public import ImageStoreCore
 import Linux
 

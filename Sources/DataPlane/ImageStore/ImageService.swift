@@ -1,5 +1,5 @@
 import Base
-public import Crypto
+public import Cryptography
 public import EventLoop
 public import ImageStoreCore
 public import Linux

@@ -1,5 +1,5 @@
 public import Base
-import Crypto
+import Cryptography
 public import HTTP
 public import ImageStoreCore
 public import Transport

@@ -1,5 +1,5 @@
 public import Base
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 public import JSON

@@ -1,5 +1,5 @@
 public import Base
-public import Crypto
+public import Cryptography
 public import EventLoop
 public import Linux
 

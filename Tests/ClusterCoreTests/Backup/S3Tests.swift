@@ -1,6 +1,6 @@
 import Base
 import ClusterCore
-import Crypto
+import Cryptography
 import Testing
 
 @Suite struct `S3 requests and responses` {

@@ -1,5 +1,5 @@
 import Base
-import Crypto
+import Cryptography
 import Linux
 
 /// The directory in which the builds of one image keep their layers. One build uses it at a time.

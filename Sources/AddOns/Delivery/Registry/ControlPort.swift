@@ -1,5 +1,5 @@
 import Base
-import Crypto
+import Cryptography
 import DeliveryCore
 import EventLoop
 import HTTP

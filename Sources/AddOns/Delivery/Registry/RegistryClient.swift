@@ -1,5 +1,5 @@
 import Base
-public import Crypto
+public import Cryptography
 import DeliveryCore
 public import EventLoop
 import HTTP

@@ -2,7 +2,7 @@ public import AddOnBundles
 import Base
 import ClusterCore
 public import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// The part of an add-on that lies on the host which has enabled it.

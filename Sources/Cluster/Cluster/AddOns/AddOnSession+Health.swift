@@ -1,7 +1,7 @@
 import AddOnBundles
 import Base
 import CommandKit
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 import JSON

@@ -1,7 +1,7 @@
 import AddOnBundles
 import Base
 public import CommandKit
-public import Crypto
+public import Cryptography
 public import Delivery
 public import EventLoop
 import JSON

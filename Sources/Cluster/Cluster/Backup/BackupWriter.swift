@@ -1,7 +1,7 @@
 import Base
 public import ClusterCore
 import CommandKit
-public import Crypto
+public import Cryptography
 import Linux
 
 /// Writes a backup archive. The file gets its name only after it is complete, synced and verified.

@@ -2,7 +2,7 @@ import Schemas
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 
 /// The table of `keelson certs`: the expiry time and next scheduled action of each certificate.
 struct CertificateTable {

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// Brings a cluster's certificates up to date: it makes the missing ones, takes the steps of

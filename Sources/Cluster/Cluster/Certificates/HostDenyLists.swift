@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// The files that make this host's servers reject the certificates of removed hosts. They derive

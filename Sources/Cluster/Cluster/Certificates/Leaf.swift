@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Daemons
 import NodeAgentCore
 

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// Reads and writes the files of a cluster's `pki`. Keys are readable by the folder's owner only.

@@ -2,7 +2,7 @@ import JSON
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// Makes the hosts of an inventory what it says, one after the other: observe, decide, change, and

@@ -1,6 +1,6 @@
 import Base
 import CommandKit
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 import Transport

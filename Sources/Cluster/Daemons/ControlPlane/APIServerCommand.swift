@@ -2,7 +2,7 @@ import APIServer
 public import APIServerCore
 public import Base
 public import CommandKit
-import Crypto
+import Cryptography
 import Dashboard
 import EventLoop
 import Linux

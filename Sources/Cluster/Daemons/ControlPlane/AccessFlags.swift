@@ -2,7 +2,7 @@ public import APIServer
 import APIServerCore
 public import Base
 public import CommandKit
-import Crypto
+import Cryptography
 import HTTP
 import JSON
 import Linux

@@ -1,6 +1,6 @@
 import Base
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 import ObjectRules
 import Reconcilers

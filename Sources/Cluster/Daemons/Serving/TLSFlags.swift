@@ -1,6 +1,6 @@
 public import Base
 public import CommandKit
-public import Crypto
+public import Cryptography
 
 extension FlagSet {
   /// Declares the TLS restrictions of kube-apiserver and the kubelet.

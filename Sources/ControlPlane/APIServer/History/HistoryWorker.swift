@@ -1,6 +1,6 @@
 import Base
 import ClusterHistory
-import Crypto
+import Cryptography
 import EventLoop
 import Linux
 import Synchronization

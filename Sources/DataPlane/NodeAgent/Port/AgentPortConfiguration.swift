@@ -1,4 +1,4 @@
-public import Crypto
+public import Cryptography
 public import JSON
 public import Linux
 public import NodeAgentCore

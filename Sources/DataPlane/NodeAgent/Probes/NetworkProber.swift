@@ -1,6 +1,6 @@
 import Objects
 import Base
-import Crypto
+import Cryptography
 import EventLoop
 import HTTP
 import Linux

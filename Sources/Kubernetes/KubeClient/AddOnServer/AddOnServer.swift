@@ -1,5 +1,5 @@
 public import Base
-import Crypto
+import Cryptography
 public import EventLoop
 public import HTTP
 import JSON

@@ -1,7 +1,7 @@
 import Base
 import Cluster
 import CommandKit
-import Crypto
+import Cryptography
 import EventLoop
 import Linux
 import ReconcilerRuntime

@@ -1,5 +1,5 @@
 public import Base
-internal import Crypto
+internal import Cryptography
 internal import EventLoop
 internal import HTTP
 

@@ -1,5 +1,5 @@
 internal import Base
-internal import Crypto
+internal import Cryptography
 internal import EventLoop
 internal import HTTP
 internal import Linux

@@ -1,5 +1,5 @@
 import Base
-package import Crypto
+package import Cryptography
 import EtcdAPI
 import EventLoop
 import HTTP

@@ -1,5 +1,5 @@
 import Base
-import Crypto
+import Cryptography
 import Linux
 
 /// How a member hashes passwords and issues tokens: `--auth-token` and its companions.

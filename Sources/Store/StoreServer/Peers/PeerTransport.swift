@@ -1,5 +1,5 @@
 package import Base
-package import Crypto
+package import Cryptography
 import EtcdAPI
 package import EventLoop
 import KVStore

@@ -1,5 +1,5 @@
 public import Base
-import Crypto
+import Cryptography
 import EtcdAPI
 import KVStore
 public import StoreServerCore

@@ -1,5 +1,5 @@
 import Base
-package import Crypto
+package import Cryptography
 package import KVStore
 package import Linux
 package import StoreServerCore

@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import Crypto
+import Cryptography
 import Linux
 
 /// The backup at an `s3://` URL, for `keelson backup` and `keelson restore`.
