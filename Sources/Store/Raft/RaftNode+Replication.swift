@@ -75,6 +75,10 @@ extension RaftNode {
     }
   }
 
+  /// A probe is repeated at every heartbeat, so a large one would saturate a slow link. A small one
+  /// carries its entries, which saves a round trip after an election.
+  private static let probeBytesMax = 4 << 10
+
   /// Sends what the peer lacks, as far as its window allows.
   mutating func replicate(to position: Int, into effects: inout [RaftEffect]) {
     while leadership.progress[position].maySend(inflightBytesMax: settings.inflightBytesMax) {
@@ -84,8 +88,12 @@ extension RaftNode {
         offerSnapshot(to: position, into: &effects)
         return
       }
-      let run = log.run(from: next, bytesMax: settings.appendBytesMax)
-      if run == nil, leadership.progress[position].phase == .replicate { return }
+      var run = log.run(from: next, bytesMax: settings.appendBytesMax)
+      if leadership.progress[position].phase == .replicate {
+        if run == nil { return }
+      } else if let bytes = run?.bytes, bytes > Self.probeBytesMax {
+        run = nil
+      }
       let through = run?.through ?? previous
       sendAppend(
         to: position, previous: EntryID(term: term, index: previous),

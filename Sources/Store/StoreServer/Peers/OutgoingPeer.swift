@@ -22,8 +22,8 @@ final class OutgoingPeer: ChannelDelegate {
   private var greetingTimer: LoopTimer?
   /// What the last attempt ended with, so that the log tells each reason once.
   private var lastComplaint = ""
-  private var stalledSince: Instant?
-  private var unsentBefore = 0
+  /// Set while output waits for the peer.
+  private var readerWatch: ReaderWatch?
   private var isDropping = false
   /// Whether the peer's URLs have changed since the current connection was dialed.
   private var hasNewURLs = false
@@ -94,20 +94,16 @@ final class OutgoingPeer: ChannelDelegate {
     held.take()?.frames.forEach(send)
   }
 
-  /// A connection whose peer takes nothing is as good as lost, long before TCP gives up.
+  /// Closes a connection whose peer acknowledges no data, long before TCP would time out. On a slow
+  /// link the queue may grow although the peer is reading.
   func endIfStalled() {
     guard case .connected(let channel) = state else { return }
-    let unsent = channel.unsentCount
-    defer { unsentBefore = unsent }
-    guard unsent > 0, unsent >= unsentBefore else {
-      stalledSince = nil
-      return
-    }
-    guard let since = stalledSince else {
-      stalledSince = transport.loop.now
-      return
-    }
-    guard transport.loop.now - since >= PeerTransport.Bounds.stall else { return }
+    guard channel.unsentCount > 0, let progress = channel.progress else { return readerWatch = nil }
+    let now = transport.loop.now
+    var watch = readerWatch ?? ReaderWatch(progress, at: now)
+    _ = watch.mayRead(progress, at: now)
+    readerWatch = watch
+    guard watch.isSilent(for: PeerTransport.Bounds.stall, at: now) else { return }
     complain("the peer is not reading from the connection")
     channel.abort()
   }
@@ -252,7 +248,7 @@ final class OutgoingPeer: ChannelDelegate {
       state = .connected(channel)
       delay = PeerTransport.Bounds.redialFirst
       lastComplaint = ""
-      stalledSince = nil
+      readerWatch = nil
       transport.logger.info("peer connected", ["peer": name, "id": peer])
       transport.delegate?.peerConnected(peer)
     case .otherCluster:
