@@ -12,6 +12,8 @@ public enum KeySpacePlantedBug: String, PlantableBug {
   case renewalIgnored = "renewal-ignored"
   /// A watcher that catches up loses the revision behind each of its turns.
   case lateWatcherSkips = "late-watcher-skips"
+  /// A watch gets a progress notification for a revision before its start.
+  case progressBeforeStart = "progress-before-start"
   /// Cached permissions stay in use after users or roles change.
   case revokedPermissionKept = "revoked-permission-kept"
   /// A checkpoint does not record that authentication is enabled.

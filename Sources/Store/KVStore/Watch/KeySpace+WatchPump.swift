@@ -148,7 +148,9 @@ extension KeySpace {
     swap(&owing, &hub.owing)
     for number in owing {
       guard let stream = hub.streams[number] else { continue }
-      if stream.late.isEmpty && !stream.isCongested {
+      if stream.late.isEmpty, !stream.isCongested,
+        stream.slots.values.allSatisfy({ hasReachedStart(of: hub.watchers[$0]) })
+      {
         hub.streams[number]?.owesProgress = false
         writer.progress(number, -1, revision: revision, into: &output)
       } else {
@@ -163,7 +165,7 @@ extension KeySpace {
     var next: Instant?
     for slot in hub.slots where hub.watchers[slot].wantsProgress {
       let watcher = hub.watchers[slot]
-      if watcher.isSynced, now - watcher.lastSent >= period,
+      if watcher.isSynced, now - watcher.lastSent >= period, hasReachedStart(of: watcher),
         hub.streams[watcher.stream]?.isCongested == false
       {
         writer.progress(watcher.stream, watcher.id, revision: revision, into: &output)
@@ -173,5 +175,11 @@ extension KeySpace {
       next = next.map { min($0, due) } ?? due
     }
     hub.nextProgressScan = next
+  }
+
+  /// Clients resume after the revision of a progress notification, so an earlier revision would
+  /// make them receive events from before their start.
+  private func hasReachedStart(of watcher: Watcher) -> Bool {
+    watcher.next - 1 <= revision || configuration.plantedBug.is(.progressBeforeStart)
   }
 }
