@@ -104,14 +104,16 @@ enum BackupSchema {
     ]
   }
 
-  /// Returns the bucket `meta`. A restore by etcd sets the place in the log anew, but etcd 3.6
-  /// tells the file's version by whether a term and a configuration are there at all.
+  /// Returns the bucket `meta`. A restore by etcd replaces the position in the log, but etcd 3.6
+  /// requires a term and a configuration.
   static func metaEntries(compacted: Int64) -> [BoltEntry] {
     let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
     let marks = compactions.map { BoltEntry(key: $0, value: key(main: compacted)) }
     return [
       BoltEntry(key: "confState", value: #"{"voters":[1],"auto_leave":false}"#),
       BoltEntry(key: "consistent_index", value: one),
-    ] + (compacted > 0 ? marks : []) + [BoltEntry(key: "term", value: one)]
+    ] + (compacted > 0 ? marks : []) + [
+      BoltEntry(key: "storageVersion", value: "3.6.0"), BoltEntry(key: "term", value: one),
+    ]
   }
 }

@@ -55,6 +55,9 @@ public struct BackupWriting {
     let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
     let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
     let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
+    // etcd takes the revision from the last key. Its own restore records a bump with an empty one.
+    let newest = segments.last { $0.count > 0 }.map { $0.record($0.count - 1).main } ?? 1
+    let bump = BoltEntry(key: BackupSchema.key(main: space.revision), value: Bytes())
     parts = [
       Part(bucket: "alarm"),
       Part(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
@@ -64,6 +67,7 @@ public struct BackupWriting {
       Part(bucket: BackupSchema.own, content: .entries(own)),
       Part(bucket: BackupSchema.own, content: .writers),
       Part(bucket: BackupSchema.keys, content: .records),
+      Part(bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
       Part(bucket: BackupSchema.leases, content: .entries(leases)),
       Part(bucket: "members"), Part(bucket: "members_removed"),
       Part(
