@@ -21,14 +21,17 @@ public struct AppliedOutcomes: Sendable {
 
   public var items: [Item]
   public var buffer: ByteBuffer
+  /// The changes of users and roles that succeeded, whichever member proposed them.
+  public internal(set) var authChanges: [AuthAudit] = []
 
   public init() {
     items = []
     buffer = ByteBuffer()
   }
 
-  /// Empties both, keeping their memory.
+  /// Removes all outcomes and keeps their memory.
   public mutating func removeAll() {
+    authChanges = []
     items.removeAll(keepingCapacity: true)
     buffer.removeAll()
   }

@@ -73,9 +73,9 @@ public struct KeySpace: ~Copyable {
   public var leaseCount: Int { lessor.count }
 
   /// Bytes that the state takes, for Status and the quota: log segments and index.
-  public var sizeBytes: UInt64 { UInt64(log.bytes + tree.bytesHeld) }
+  public var sizeBytes: UInt64 { UInt64(log.bytes + tree.bytesUsed) }
   /// Bytes that remained if all history were compacted.
-  public var sizeInUseBytes: UInt64 { UInt64(log.bytesInUse + tree.bytesHeld) }
+  public var sizeInUseBytes: UInt64 { UInt64(log.bytesInUse + tree.bytesUsed) }
 
   public func hasAlarm(_ type: AlarmType) -> Bool {
     alarmMembers.contains { $0.alarm == type }
@@ -133,6 +133,9 @@ extension KeySpace {
         try apply(commands[index], deletedKeysMax: deletedKeysMax, into: &writer)
         if isApplying { return unapplied = commands[index...] }
         result = .answer(start..<writer.buffer.count)
+        if commands[index].kind == .auth, let audit = AuthAudit(commands[index]) {
+          outcomes.authChanges.append(audit)
+        }
       } catch {
         writer.buffer.truncate(to: start)
         result = .refused(error)

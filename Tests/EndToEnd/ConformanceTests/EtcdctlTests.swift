@@ -117,6 +117,7 @@ extension Conformance {
         #expect(health.output == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
         #expect(try await etcdctl.run(["lease", "grant", "10"]).status != 0)
         #expect(try await etcdctl.run(["alarm", "disarm"]).output == alarms.output)
+        #expect(try await etcdctl.run(["put", "k"], input: value).status != 0)
         #expect(try await etcdctl.run(["put", "k", "small"]).status != 0)
 
         let got = try await etcdctl.run(["get", "k", "-w", "json"])

@@ -1,5 +1,4 @@
-/// The randomness seam: seeds, identifiers, jitter. Not for key material, which Crypto draws
-/// itself.
+/// A source of random seeds, identifiers and jitter. Not for keys, which `SecureRandom` generates.
 public protocol Entropy: AnyObject {
   func next() -> UInt64
 }

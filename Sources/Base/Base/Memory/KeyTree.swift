@@ -22,8 +22,8 @@ public struct KeyTree: ~Copyable {
 
   /// Entries that count.
   public var countedTotal: Int { root.counted }
-  /// Bytes of memory that the tree holds.
-  public var bytesHeld: Int { slab.bytesHeld }
+  /// The bytes of memory that the tree has used, including freed blocks.
+  public var bytesUsed: Int { slab.bytesUsed }
 
   /// A place in the tree and the place where to stop; dead once the tree changes.
   public struct Cursor {

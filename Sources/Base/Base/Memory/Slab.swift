@@ -17,7 +17,9 @@
   /// Large blocks in use, so that `deinit` can free them.
   private var large: Set<UInt> = []
   /// Bytes taken from the system.
-  private(set) var bytesHeld = 0
+  private var bytesHeld = 0
+  /// The bytes taken from the system, without the part of the newest chunk that was never used.
+  var bytesUsed: Int { bytesHeld - left }
 
   init() {}
 

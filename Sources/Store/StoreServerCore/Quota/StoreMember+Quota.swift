@@ -17,15 +17,26 @@ extension StoreMember {
 
   var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
 
-  /// Proposes a write that needs space. As in etcd, a write over the quota never reaches the log,
-  /// and the alarm is active by the time that the client gets the error.
+  /// Whether less than 5 % of the quota is free, or less than the largest request needs.
+  private var isNearQuota: Bool {
+    let limits = configuration.limits
+    let margin = max(
+      limits.quotaBytes / 20, min(UInt64(limits.requestBytesMax), limits.quotaBytes / 2))
+    return keySpace.sizeBytes >= limits.quotaBytes - margin
+  }
+
+  /// Proposes a write that needs space. As in etcd, a write that would exceed the quota never
+  /// reaches the log, and the alarm is active by the time that the client gets the error.
   mutating func proposePut(
     _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?,
     for client: PendingWrites.Client
   ) throws(KVError) {
     try refuseForgedReport(identity, kind, body)
-    guard !isOverQuota || mayUseReserve(identity) else {
-      guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
+    let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes
+    guard fits || mayUseReserve(identity) else {
+      guard isNearQuota, !keySpace.hasAlarm(.nospace), let leader = raft.leader else {
+        throw .noSpace
+      }
       return propose(
         .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(client))
     }
@@ -35,17 +46,16 @@ extension StoreMember {
     propose(kind, body, identity, for: client)
   }
 
-  /// Raises the alarm at the quota and clears it below 95 % of the quota. Called by the leader.
+  /// Raises the alarm at the quota and clears it once there is space again. Called by the leader.
   mutating func updateNoSpaceAlarm() {
     guard !own.isPending(.alarm, pending) else { return }
-    let quota = configuration.limits.quotaBytes
     if keySpace.hasAlarm(.nospace) {
       // An alarm that names no member may be an administrator's, and stays until it is disarmed.
       let members = membership.known
       let alarm = keySpace.alarms.first {
         $0.alarm == .nospace && members[NodeID($0.memberID)] != nil
       }
-      guard let alarm, keySpace.sizeBytes < quota - quota / 20 else { return }
+      guard let alarm, !isNearQuota else { return }
       proposeOwn(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
     } else if isOverQuota {
       proposeOwn(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
