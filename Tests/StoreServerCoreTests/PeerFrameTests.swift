@@ -59,7 +59,8 @@ import WAL
       cluster.step(leader, .received(Bytes(bytes), from: NodeID(1)))
       cluster.step(leader, .received(Bytes(bytes), from: cluster.ids[2]))
     }
-    #expect(try cluster.node(leader).stopped == nil)
+    let stopped = try cluster.node(leader).stopped
+    #expect(stopped == nil)
     cluster.pass(.seconds(30))
     let now = try cluster.awaitLeader()
     _ = try cluster.put(now, "b", "2")

@@ -88,7 +88,6 @@ import Testing
   /// the last two are ours: etcd starts with them.
   @Test(arguments: [
     ("periodic", "x", "error parsing CompactionRetention: time: invalid duration \"x\""),
-    ("periodic", "", "error parsing CompactionRetention: time: invalid duration \"\""),
     ("periodic", ".", "error parsing CompactionRetention: time: invalid duration \".\""),
     (
       "periodic", "5mx",
@@ -152,12 +151,8 @@ import Testing
     ),
     ("--election-timeout 50000", .electionTooLong(electionMilliseconds: 50_000)),
     ("--heartbeat-interval 0", .notPositive(flag: "heartbeat-interval")),
-    ("--max-request-bytes 16000000", .tooLarge(flag: "max-request-bytes", max: 15 << 20)),
+    ("--max-learners -1", .negative(flag: "max-learners")),
     ("--listen-peer-urls unix:///run/", .invalidURL("unix:///run/", .socketPath)),
-    (
-      "--watch-progress-notify-interval 99ms",
-      .tooShort(flag: "watch-progress-notify-interval", minimumMilliseconds: 100)
-    ),
     ("--initial-cluster-state old", .unknownClusterState("old")),
     ("extra", .notAFlag("extra")),
     (

@@ -14,9 +14,8 @@ internal import COpenSSL
     unsafe EVP_PKEY_free(pointer)
   }
 
-  /// Reads a `PUBLIC KEY` (RFC 7468 section 13), or takes the public half of a private key: the
-  /// files that `--service-account-key-file` of Kubernetes takes. `path` is the file that it is
-  /// from, for errors.
+  /// Reads a `PUBLIC KEY` (RFC 7468 section 13), a certificate or a private key, as etcd and
+  /// Kubernetes do. `path` names the file in errors.
   public convenience init(pem: Bytes, path: String = "") throws(CryptoError) {
     let memory = try MemoryBIO(pem)
     if let pointer = unsafe copenssl_read_public_key(memory.pointer) {
@@ -24,6 +23,12 @@ internal import COpenSSL
       return
     }
     let reason = takeLibraryReason()
+    if let certificate = try? Certificate(pem: pem),
+      let pointer = unsafe X509_get_pubkey(certificate.pointer)
+    {
+      unsafe self.init(owning: pointer)
+      return
+    }
     let key: PrivateKey
     do throws(CryptoError) {
       key = try PrivateKey(pem: pem, path: path)

@@ -11,6 +11,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   private let folder: Mutex<DiskDirectory>
   private let queue = Mutex(Queue())
   private let available: EventDescriptor
+  private let writeNanoseconds = Atomic<Int64>(0)
   private let completion: LoopBound<(DiskToken, DiskError?) -> Void>
 
   private struct Submission: Sendable {
@@ -80,8 +81,21 @@ public final class DiskThread: Disk, @unchecked Sendable {
 
   public func perform(_ operations: [DiskOperation]) throws(DiskError) {
     try locked { (folder: inout DiskDirectory) throws(DiskError) in
-      for operation in operations { try folder.perform(operation) }
+      for operation in operations {
+        guard case .write = operation else {
+          try folder.perform(operation)
+          continue
+        }
+        let start = Machine.now()
+        try folder.perform(operation)
+        writeNanoseconds.wrappingAdd((Machine.now() - start).nanoseconds, ordering: .relaxed)
+      }
     }
+  }
+
+  /// Returns the time spent in writes since the previous call, without syncs.
+  public func takeWriteTime() -> Duration {
+    .nanoseconds(writeNanoseconds.exchange(0, ordering: .relaxed))
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {

@@ -29,6 +29,10 @@ public struct Logger: Sendable {
   public let component: String
   public let minimum: LogLevel
   private let sink: @Sendable (String) -> Void
+  private var handler: Handler?
+
+  /// A receiver of a message and its fields, unformatted.
+  public typealias Handler = @Sendable (LogLevel, String, [(name: String, value: String)]) -> Void
 
   /// Lines go to standard error, each by one write.
   public init(_ component: String, minimum: LogLevel = .info) {
@@ -44,9 +48,17 @@ public struct Logger: Sendable {
     self.sink = sink
   }
 
+  /// Messages go to `handler` instead of being formatted; on any thread.
+  public init(_ component: String, handler: @escaping Handler) {
+    self.init(component)
+    self.handler = handler
+  }
+
   /// The same sink and level for another component.
   public func named(_ component: String) -> Logger {
-    Logger(component, minimum: minimum, sink: sink)
+    var logger = Logger(component, minimum: minimum, sink: sink)
+    logger.handler = handler
+    return logger
   }
 
   public typealias Fields = KeyValuePairs<String, any CustomStringConvertible>
@@ -77,6 +89,7 @@ public struct Logger: Sendable {
     _ fields: @autoclosure () -> Fields = [:]
   ) {
     guard level >= minimum else { return }
+    if let handler { return handler(level, message(), fields().map { ($0, $1.description) }) }
     let time = CivilTime(Machine.wallTime())
     sink(Logger.line(time, level, component, message(), fields()))
   }
@@ -84,12 +97,11 @@ public struct Logger: Sendable {
   /// As a pure component's notes have them: each field a name and a value.
   public func log(_ level: LogLevel, _ message: String, pairs: [[String]]) {
     guard level >= minimum else { return }
+    precondition(pairs.allSatisfy { $0.count == 2 }, "a field is a name and a value")
+    if let handler { return handler(level, message, pairs.map { ($0[0], $0[1]) }) }
     let time = CivilTime(Machine.wallTime())
     var line = Logger.line(time, level, component, message, [:])
-    for pair in pairs {
-      precondition(pair.count == 2, "a field is a name and a value")
-      Logger.append(pair[0], pair[1], to: &line)
-    }
+    for pair in pairs { Logger.append(pair[0], pair[1], to: &line) }
     sink(line)
   }
 

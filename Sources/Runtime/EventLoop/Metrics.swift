@@ -54,12 +54,12 @@ public final class Histogram: Sendable {
     state = Mutex(State(counts: Array(repeating: 0, count: bounds.count + 1)))
   }
 
-  public func observe(_ value: Double) {
+  public func observe(_ value: Double, times: UInt64 = 1) {
     var bucket = 0
     while bucket < bounds.count && value > bounds[bucket] { bucket += 1 }
     state.withLock { state in
-      state.counts[bucket] += 1
-      state.sum += value
+      state.counts[bucket] += times
+      state.sum += value * Double(times)
     }
   }
 

@@ -90,16 +90,25 @@ public final class ReadSource: EventSource {
     isRegistered = false
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func ready(_ readiness: Epoll.Readiness) { _ = read() }
+
+  /// Reads what a full pipe can hold, without waiting for the loop.
+  public func readAvailable() {
+    for _ in 0..<5 where isRegistered { guard read() else { return } }
+  }
+
+  /// Returns false if nothing could be read.
+  private func read() -> Bool {
     do {
       let bytes = try descriptor.read(16384)
       if bytes.isEmpty { cancel() }
       handler(.success(bytes))
     } catch .wouldBlock {
-      return
+      return false
     } catch {
       cancel()
       handler(.failure(error))
     }
+    return true
   }
 }

@@ -22,10 +22,9 @@ extension ClientPort {
   func open(
     _ method: Method, on origin: RequestOrigin, from peer: HTTPPeer, metadata: HeaderFields
   ) throws(EtcdStatus) {
+    if redirects(method) { throw Stall.ownDisk.status }
     if metadata[Self.hasLeader] == Self.yes {
-      // Clients treat this error as final, so it is not sent during an ordinary election. It is
-      // not sent right after a start either: etcd opens its port only once it has a leader.
-      guard let figures = owner?.figures, !isCutOff || figures.isCatchingUp else { throw .noLeader }
+      guard let owner, owner.hasLeader || expectsLeader(owner) else { throw .noLeader }
       if method.isLongLived { needLeader.insert(origin) }
     }
     let identity = addingUser(of: metadata, to: identity(of: peer, on: origin))
@@ -33,13 +32,36 @@ extension ClientPort {
     owner?.metrics.started(method)
   }
 
+  /// Whether an election is likely to end soon. Clients treat "no leader" as final, and etcd does
+  /// not send it then: its followers notice a dead leader only after an election timeout, and it
+  /// opens its port only once it has a leader.
+  private func expectsLeader(_ owner: StoreServer) -> Bool {
+    let electionTicks = owner.configuration.electionTicks
+    guard !owner.figures.isCatchingUp else { return ticksWithoutLeader < 3 * electionTicks }
+    return ticksWithoutLeader < electionTicks && owner.isConnectedToQuorum
+  }
+
+  /// Whether a call must go to another member. Calls that diagnose or repair the cluster need not.
+  func redirects(_ method: Method) -> Bool {
+    redirectsClients && ![.status, .memberList, .authenticate, .moveLeader].contains(method)
+  }
+
+  /// Refuses new calls and ends the open streams while the member's own disk is not responding.
+  func stallChanged(_ stall: Stall?) {
+    redirectsClients = stall == .ownDisk
+    guard redirectsClients else { return }
+    for origin in calls.openStreams { refuse(origin, Stall.ownDisk.status) }
+  }
+
   /// Passes a request message of an open call to the core.
   func receive(_ message: Bytes, on origin: RequestOrigin) {
     do throws(EtcdStatus) {
-      if isOfLearner, let method = calls.method(of: origin) {
-        guard Self.isForLearners(method, message) else { throw .notSupportedForLearner }
+      guard let event = try calls.received(message, on: origin) else { return }
+      if case .request(_, let method, _, _) = event {
+        owner?.metrics.receivedMessage(method)
+        if isOfLearner, !Self.isForLearners(method, message) { throw .notSupportedForLearner }
       }
-      if let event = try calls.received(message, on: origin) { owner?.take(event) }
+      owner?.take(event)
     } catch {
       refuse(origin, error)
     }
@@ -97,14 +119,8 @@ extension ClientPort {
   /// one end, so that their clients move to a member that is not partitioned.
   func watchLeader(_ leader: NodeID?, electionTicks: Int) {
     pollHealthWatches(everyTicks: electionTicks)
-    guard leader == nil else {
-      ticksWithoutLeader = 0
-      isCutOff = false
-      return
-    }
-    ticksWithoutLeader += 1
-    isCutOff = ticksWithoutLeader >= 3 * electionTicks
-    guard isCutOff, !needLeader.isEmpty else { return }
+    ticksWithoutLeader = leader == nil ? ticksWithoutLeader + 1 : 0
+    guard ticksWithoutLeader >= 3 * electionTicks, !needLeader.isEmpty else { return }
     let cut = needLeader.sorted { ($0.connection, $0.stream) < ($1.connection, $1.stream) }
     for origin in cut { refuse(origin, .noLeader) }
   }

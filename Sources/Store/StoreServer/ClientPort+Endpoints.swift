@@ -21,7 +21,10 @@ extension ClientPort {
       return respond(405, PlainResponse.text, "Method Not Allowed\n", fields: fields)
     }
     guard let owner else { return }
-    if let health { return probe(.page(stream, cors: cors), health) }
+    if let health {
+      let type = path.hasPrefix(bytes: "/livez") ? "livez" : "readyz"
+      return probe(.page(stream, cors: cors, type: type), health)
+    }
     guard path == "/version" else {
       return respond(200, "text/plain; version=0.0.4; charset=utf-8", owner.metricsPage)
     }

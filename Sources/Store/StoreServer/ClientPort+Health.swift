@@ -64,7 +64,7 @@ extension ClientPort {
   // MARK: - Probes
 
   func probe(_ asker: ProbeDesk.Asker, _ health: HealthRequest) {
-    let (number, requests) = probes.begin(asker, health)
+    let (number, requests) = probes.begin(asker, health, isStalled: owner?.figures.stall != nil)
     if requests.isEmpty { return answerProbe(number) }
     for (origin, body) in requests {
       calls.opened(origin, .range, identity: ProbeDesk.identity)
@@ -80,15 +80,21 @@ extension ClientPort {
   private func answerProbe(_ number: UInt32) {
     guard let owner, let probe = probes.take(number) else { return }
     let figures = owner.figures
-    let answer = probe.request.answer(
-      HealthFindings(
-        alarms: figures.alarms.map(\.alarm), hasLeader: figures.leader != nil,
-        isLearner: figures.isLearner, serializable: probe.serializable,
-        linearizable: probe.linearizable))
+    let findings = HealthFindings(
+      alarms: figures.alarms.map(\.alarm), hasLeader: figures.leader != nil,
+      isLearner: figures.isLearner, serializable: probe.serializable,
+      linearizable: figures.stall?.status ?? probe.linearizable)
+    let answer = probe.request.answer(findings)
     let isHealthy = answer.status == 200
     let status: HealthWatches.Status = isHealthy ? .serving : .notServing
     switch probe.asker {
-    case .page(let stream, let cors): send(answer, cors, on: stream)
+    case .page(let stream, let cors, let type):
+      send(answer, cors, on: stream)
+      guard case .checks(let checks, _) = probe.request else { break }
+      for check in checks {
+        let passed = HealthRequest.failure(of: check, findings) == nil
+        owner.metrics.checked(check, type: type, passed: passed)
+      }
     case .call(let stream):
       server?.sendAnswer(HealthCheckResponse(status: status).encoded, on: stream)
     // The periodic checks of watches are not counted or logged.

@@ -26,7 +26,9 @@ extension ClientPort {
   }
 
   private func deliver(message: Bytes, to origin: RequestOrigin) {
-    if calls.method(of: origin) == .snapshot { checksums.sent(message, to: origin) }
+    guard let method = calls.method(of: origin) else { return }
+    if method == .snapshot { checksums.sent(message, to: origin) }
+    owner?.metrics.sentMessage(method)
     send(message, to: origin)
   }
 
@@ -56,6 +58,7 @@ extension ClientPort {
     var isCoreInformed = false
     if isGatewayCall(origin) {
       json()
+      if gatewayCalls[origin]?.socket?.isCongested == true { owner?.take(.congested(origin)) }
     } else {
       isCoreInformed = server.isCongested(origin.id)
       grpc(server)

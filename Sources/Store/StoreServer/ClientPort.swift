@@ -31,7 +31,8 @@ final class ClientPort: HTTPServerDelegate {
   var lastCaller: (connection: UInt64, identity: ClientIdentity)?
   /// Whether `--client-cert-auth` makes a certificate's CN the name of a user.
   let trustsCommonName: Bool
-  var tokens: Tokens
+  /// Nil if `--auth-token` is empty.
+  var tokens: Tokens?
   let passwords: PasswordWorkers
   var probes = ProbeDesk()
   var healthWatches = HealthWatches()
@@ -41,8 +42,8 @@ final class ClientPort: HTTPServerDelegate {
   /// The streams that asked to be closed when the member has no leader.
   var needLeader: Set<RequestOrigin> = []
   var ticksWithoutLeader = 0
-  /// Whether the member has had no leader for so long that clients should try another member.
-  var isCutOff = false
+  /// Whether the member's disk is not responding, and clients must use another member.
+  var redirectsClients = false
   /// A strong reference until `close`, because each use of an unowned reference is costly.
   private(set) var owner: StoreServer?
   private(set) var server: HTTPServer?
@@ -59,7 +60,7 @@ final class ClientPort: HTTPServerDelegate {
     gateway = configuration.gateway
     let auth = configuration.auth
     trustsCommonName = auth.trustsCommonName
-    tokens = Tokens(key: auth.key, lifetime: auth.tokenLifetime)
+    tokens = auth.usesTokens ? Tokens(key: auth.key, lifetime: auth.tokenLifetime) : nil
     passwords = try PasswordWorkers(cost: auth.bcryptCost, loop: loop)
     messageBytesMax = configuration.requestBytesMax + (512 << 10)
     var limits = HTTPServerLimits()
@@ -133,6 +134,7 @@ final class ClientPort: HTTPServerDelegate {
   ) -> CallAdmission {
     switch methods[call.path] {
     case .core(let method):
+      if redirects(method) { return .refuseUnprocessed }
       do throws(EtcdStatus) {
         try open(method, on: RequestOrigin(stream), from: peer, metadata: call.fields)
         return .accept(tag: UInt32(method.rawValue))

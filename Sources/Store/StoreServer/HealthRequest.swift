@@ -151,7 +151,7 @@ extension HealthRequest {
     return read == .ok ? nil : "RANGE ERROR:\(read.text)"
   }
 
-  private static func failure(of check: HealthCheck, _ findings: HealthFindings) -> String? {
+  static func failure(of check: HealthCheck, _ findings: HealthFindings) -> String? {
     switch check {
     case .dataCorruption:
       findings.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil

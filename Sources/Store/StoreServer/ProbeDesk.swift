@@ -10,8 +10,8 @@ import Transport
 /// The reads go to the core as a client's would, from a connection that no client has.
 struct ProbeDesk {
   enum Asker {
-    /// An HTTP request, and the CORS headers of its response.
-    case page(HTTPStreamID, cors: HeaderFields)
+    /// An HTTP request, the CORS headers of its response, and "livez" or "readyz" for the metrics.
+    case page(HTTPStreamID, cors: HeaderFields, type: String)
     /// A call of `grpc.health.v1.Health/Check`.
     case call(HTTPStreamID)
     /// All calls of `grpc.health.v1.Health/Watch`.
@@ -36,12 +36,13 @@ struct ProbeDesk {
   private var reads: [UInt32: (probe: UInt32, read: HealthRequest.Read)] = [:]
   private var next: UInt32 = 1
 
-  /// Takes a question; gives its number and the Range requests that it needs.
+  /// Begins a probe, and returns its number and the Range requests that it needs. A stalled member
+  /// fails the linearizable check without a read, which might take until its timeout.
   mutating func begin(
-    _ asker: Asker, _ request: HealthRequest
+    _ asker: Asker, _ request: HealthRequest, isStalled: Bool
   ) -> (number: UInt32, requests: [(RequestOrigin, Bytes)]) {
     let number = take()
-    let wanted = request.reads
+    let wanted = request.reads.filter { !isStalled || $0 == .serializable }
     probes[number] = Probe(asker: asker, request: request, readsLeft: wanted.count)
     let requests = wanted.map { read in
       let stream = take()

@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
@@ -17,6 +18,15 @@ final class StoreMetrics: Sendable {
   /// By `Method.rawValue`.
   private let startedCalls: [Counter]
   private let succeededCalls: [Counter]
+  private let receivedMessages: [Counter]
+  /// The messages of streams. A successful unary call has sent one more.
+  private let sentMessages: [Counter]
+  private let alarms = GaugeSet(
+    "etcd_debugging_server_alarms", help: "1 for each active alarm.",
+    labels: ("server_id", "alarm_type"))
+  private let knownPeers = GaugeSet(
+    "etcd_network_known_peers", help: "1 for each member in this member's member list.",
+    labels: ("Local", "Remote"))
   /// By method and code; made when first needed.
   private let failedCalls = Mutex<[UInt64: Counter]>([:])
 
@@ -25,6 +35,9 @@ final class StoreMetrics: Sendable {
   let peerCorruptions: Counter
   let slowApplies: Counter
   let lateHeartbeats: Counter
+  let applySeconds: Histogram
+  let rangeSeconds: Histogram
+  let writeSeconds: Histogram
   let syncSeconds: Histogram
   let commitSeconds: Histogram
   let writtenBytes: Counter
@@ -47,7 +60,20 @@ final class StoreMetrics: Sendable {
     figures = StatsBox(initial)
     let registry = MetricsRegistry()
     self.registry = registry
-    startedCalls = Method.allCases.map { Self.startedCounter($0, in: registry) }
+    startedCalls = Self.counters(
+      "grpc_server_started_total", "Total number of RPCs started on the server.", in: registry)
+    receivedMessages = Self.counters(
+      "grpc_server_msg_received_total", "Request messages received.", in: registry)
+    sentMessages = Self.counters(
+      "grpc_server_msg_sent_total", "Response messages sent.", in: registry)
+    applySeconds = registry.histogram(
+      "etcd_server_apply_duration_seconds", help: "Time to apply a request, averaged per batch.",
+      labels: ["version": "v3"])
+    rangeSeconds = registry.histogram(
+      "etcd_server_range_duration_seconds", help: "Time to read a range, averaged per batch.")
+    writeSeconds = registry.histogram(
+      "etcd_disk_wal_write_duration_seconds",
+      help: "Latency of write-ahead log writes, without the sync.")
     succeededCalls = Method.allCases.map { Self.handledCounter($0, code: 0, in: registry) }
     healthSuccesses = registry.counter(
       "etcd_server_health_success", help: "The total number of successful health checks")
@@ -81,6 +107,19 @@ final class StoreMetrics: Sendable {
     lastCompaction = registry.gauge(
       "etcd_debugging_mvcc_db_compaction_last",
       help: "The unix time of the last db compaction. Resets to 0 on start.")
+    registerIdentity(member: member, version: version)
+    registry.computedCounter(
+      "keelson_log_lines_dropped_total",
+      help: "Log lines dropped because the log output was too slow."
+    ) { Double(log.droppedLines) }
+    registry.addProcessMetrics()
+    registerServerFigures()
+    registerStoreFigures()
+    registerOperationCounters()
+    registerClientRequests()
+  }
+
+  private func registerIdentity(member: NodeID, version: String) {
     registry.gauge(
       "etcd_server_id", help: "Server or member ID in hexadecimal format. 1 for 'server_id' label.",
       labels: ["server_id": member.description]
@@ -95,21 +134,45 @@ final class StoreMetrics: Sendable {
       help: "Which version is running. 1 for 'cluster_version' label with current cluster version",
       labels: ["cluster_version": cluster]
     ).set(1)
-    registry.computedCounter(
-      "keelson_log_lines_dropped_total",
-      help: "Log lines dropped because the log output was too slow."
-    ) { Double(log.droppedLines) }
-    registry.addProcessMetrics()
-    registerServerFigures()
-    registerStoreFigures()
-    registerOperationCounters()
+  }
+
+  private func registerClientRequests() {
+    for type in ["unary", "stream"] {
+      let counters = zip(Method.allCases, startedCalls).filter {
+        (Self.type(of: $0.0) == "unary") == (type == "unary")
+      }.map(\.1)
+      registry.computedCounter(
+        "etcd_server_client_requests_total", help: "Client requests.",
+        labels: ["client_api_version": "unknown", "type": type]
+      ) { Double(counters.reduce(0) { $0 + $1.value }) }
+    }
   }
 
   /// The whole page, with the core's figures as of now.
   func render(_ current: MemberStats) -> String {
     figures.set(current)
+    alarms.set(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
   }
+
+  func noteMembers(_ members: [NodeID], local: NodeID) {
+    knownPeers.set(members.map { (local.description, $0.description) }, registry)
+  }
+
+  /// Records one check of `/livez` or `/readyz`.
+  func checked(_ check: HealthCheck, type: String, passed: Bool) {
+    registry.gauge(
+      "etcd_server_healthcheck", help: "The latest result of each health check; 1 is success.",
+      labels: ["name": check.rawValue, "type": type]
+    ).set(passed ? 1 : 0)
+    registry.counter(
+      "etcd_server_healthchecks_total", help: "The results of all health checks.",
+      labels: ["name": check.rawValue, "status": passed ? "success" : "error", "type": type]
+    ).increment()
+  }
+
+  func receivedMessage(_ method: Method) { receivedMessages[Int(method.rawValue)].increment() }
+  func sentMessage(_ method: Method) { sentMessages[Int(method.rawValue)].increment() }
 
   /// The client port's bytes, HTTP and TLS framing included.
   func noteClients(_ figures: HTTPServerMetrics) {
@@ -124,7 +187,10 @@ final class StoreMetrics: Sendable {
 
   /// Counts a call's end. `code` is grpc's number.
   func ended(_ method: Method, code: UInt32) {
-    if code == 0 { return succeededCalls[Int(method.rawValue)].increment() }
+    if code == 0 {
+      if !method.isStream, !method.isServerStream { sentMessage(method) }
+      return succeededCalls[Int(method.rawValue)].increment()
+    }
     failedCalls.withLock { calls in
       let key = UInt64(method.rawValue) << 32 | UInt64(code)
       let known = calls[key]
@@ -155,11 +221,16 @@ final class StoreMetrics: Sendable {
       ])
   }
 
-  private static func startedCounter(_ method: Method, in registry: MetricsRegistry) -> Counter {
-    let (service, call) = MethodTable.names(of: method)
-    return registry.counter(
-      "grpc_server_started_total", help: "Total number of RPCs started on the server.",
-      labels: ["grpc_method": call, "grpc_service": service, "grpc_type": type(of: method)])
+  /// Returns a counter for each method, indexed by `Method.rawValue`.
+  private static func counters(_ name: String, _ help: String, in registry: MetricsRegistry)
+    -> [Counter]
+  {
+    Method.allCases.map { method in
+      let (service, call) = MethodTable.names(of: method)
+      return registry.counter(
+        name, help: help,
+        labels: ["grpc_method": call, "grpc_service": service, "grpc_type": type(of: method)])
+    }
   }
 
   /// etcd's dashboards select calls by this label.
@@ -214,6 +285,13 @@ final class StoreMetrics: Sendable {
       "Raft ReadIndex requests (for linearizable reads) that were retried or timed out."
     ) {
       Double($0.readsRetried + $0.readsFailed)
+    }
+    gauge(
+      "etcd_server_snapshot_apply_in_progress_total",
+      "1 while this member receives a Raft snapshot."
+    ) { $0.isReceivingSnapshot ? 1 : 0 }
+    gauge("keelson_store_stalled", "1 while a disk write or a commit is overdue.") {
+      $0.stall == nil ? 0 : 1
     }
     gauge("os_fd_used", "Open file descriptors.") { _ in
       (try? Double(Files.list("/proc/self/fd").count)) ?? .nan

@@ -37,8 +37,9 @@ final class StoreServer: PeerTransportDelegate {
   private var hasFoundDamageAtExit = false
   private var notification = ServiceNotification()
   private var lastTick: Instant?
-  /// The member's `appliedCommandCount` after the previous step.
+  /// The member's counts after the previous step.
   private var appliedCommandCount: UInt64 = 0
+  private var answeredRangeCount: UInt64 = 0
 
   /// What the process has set up before the member.
   struct Parts {
@@ -70,6 +71,8 @@ final class StoreServer: PeerTransportDelegate {
   private enum Bounds {
     /// How long leaving waits for another leader, in election time-outs.
     static let handOverElections = 2
+    /// As in etcd, a longer sync is logged.
+    static let slowSync = Duration.seconds(1)
   }
 
   init(
@@ -158,7 +161,14 @@ final class StoreServer: PeerTransportDelegate {
 
   private func noteStep(_ duration: Duration) {
     let commands = host.core.appliedCommandCount - appliedCommandCount
+    let ranges = host.core.answeredRangeCount - answeredRangeCount
+    guard commands + ranges > 0 else { return }
     appliedCommandCount += commands
+    answeredRangeCount += ranges
+    // Reading the clock for each request would cost as much as a small request.
+    let average = Double(duration.nanoseconds) / 1e9 / Double(commands + ranges)
+    if commands > 0 { metrics.applySeconds.observe(average, times: commands) }
+    if ranges > 0 { metrics.rangeSeconds.observe(average, times: ranges) }
     let threshold = configuration.slowApplyThreshold
     guard commands > 0, duration > threshold, threshold > .zero else { return }
     metrics.slowApplies.increment()
@@ -177,8 +187,12 @@ final class StoreServer: PeerTransportDelegate {
 
   /// The disk thread's answer, on the loop.
   func diskAnswered(_ token: DiskToken, _ error: DiskError?) {
+    let writeTime = parts.disk.takeWriteTime()
     if let begun = syncsBegun.removeValue(forKey: token) {
-      begun.seconds.observe(Machine.now() - begun.at)
+      let took = Machine.now() - begun.at
+      begun.seconds.observe(took)
+      if begun.seconds === metrics.syncSeconds { metrics.writeSeconds.observe(writeTime) }
+      if took > Bounds.slowSync { logger.warn("slow fdatasync", ["took": "\(took)"]) }
     }
     host.take(error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
   }
@@ -220,6 +234,8 @@ final class StoreServer: PeerTransportDelegate {
   /// The loop waits for the disk here, which happens once for each change of members.
   private func talk(to others: Peers) {
     peers?.update(others)
+    metrics.noteMembers(
+      others.roster.members.map { NodeID($0.id) }, local: affiliation.identity.member)
     clients?.isOfLearner = others.roster[affiliation.identity.member]?.isLearner ?? false
     guard others.roster != affiliation.roster else { return }
     if others.roster.version != affiliation.roster.version {
@@ -269,6 +285,19 @@ final class StoreServer: PeerTransportDelegate {
       mapSegments()
     case .snapshotOffered(let peer, let index):
       logger.info("offered a Raft snapshot to a lagging member", ["peer": peer, "index": index])
+    case .segmentReceived(let segment, let file):
+      // If this fails, the segment stays in memory, and `mapSegments` reports the error later.
+      guard let mapping = try? FileMapping(configuration.dataDirectory + "/" + file.text) else {
+        return
+      }
+      host.core.mapReceived(segment, to: mapping)
+    case .stallChanged(let stall):
+      clients?.stallChanged(stall)
+      log(stall)
+    case .authChanged(let change):
+      logger.info(
+        change.action,
+        ["user": change.user ?? "", "role": change.role ?? "", "by": change.caller ?? ""])
     case .snapshotInstalled(let index):
       logger.info("installed a Raft snapshot from the leader", ["index": index])
       mapSegments()
@@ -286,6 +315,20 @@ final class StoreServer: PeerTransportDelegate {
         ["peer": peer, "revision": revision])
     case .malformedFrame(let peer, let error):
       logger.warn("received a malformed peer message", ["peer": peer, "error": "\(error)"])
+    }
+  }
+
+  private func log(_ stall: Stall?) {
+    let directory = configuration.dataDirectory
+    switch stall {
+    case nil: logger.info("disk writes and commits are no longer overdue")
+    case .disk: logger.warn("not ready: a disk write is overdue", ["directory": directory])
+    case .ownDisk:
+      logger.warn(
+        "not ready: a disk write is overdue, so clients and leadership move to other members",
+        ["directory": directory])
+    case .commit:
+      logger.warn("not ready: writes are not being committed; check the other members' disks")
     }
   }
 
@@ -476,6 +519,8 @@ final class StoreServer: PeerTransportDelegate {
   // MARK: - Figures
 
   var figures: MemberStats { host.core.figures }
+  var hasLeader: Bool { host.core.hasLeader }
+  var isConnectedToQuorum: Bool { host.core.hasQuorum { peers?.isConnected(to: $0) == true } }
   var header: ResponseHeader { host.core.header }
   var tokenSecret: Bytes { host.core.tokenSecret }
   var version: String { host.core.configuration.version }

@@ -1,11 +1,15 @@
 import Base
 import Raft
+import WAL
 
 /// A monotonic clock that runs only while clients are able to renew their leases.
 ///
 /// It pauses during an outage: the process is suspended, there is no leader, or nothing commits.
 /// Clients have backed off by then, so it stays paused for a grace period as long as the outage, up
 /// to 10 s. Only the timestamps that a leader proposes depend on it, so apply stays deterministic.
+///
+/// On a slow disk every commit looks like a short outage, although renewals succeed. So an outage
+/// that starts within 10 s of the previous one counts only once requests time out.
 struct LeaseClock {
   private(set) var now = Instant(nanoseconds: 0)
   private(set) var isPaused = false
@@ -13,25 +17,37 @@ struct LeaseClock {
   private var lastAvailable: Instant?
   private var lastCommit = LogIndex.zero
   private var graceEnd: Instant?
+  /// When the latest outage ended, whether it counted or not.
+  private var lastOutageEnd: Instant?
 
   /// The TTL of node heartbeats and of election keys.
-  private static let graceNanosecondsMax: Int64 = 10_000_000_000
+  private static let graceMax = Duration.seconds(10)
 
-  /// Advances the clock to `instant`. Unavailability shorter than `outageMin` does not pause it.
   mutating func advance(
-    to instant: Instant, raft: borrowing RaftNode, hasLeases: Bool, outageMin: Duration
+    to instant: Instant, raft: borrowing RaftNode, hasLeases: Bool,
+    configuration: MemberConfiguration
   ) {
-    let outage = instant.nanoseconds - (lastAvailable ?? instant).nanoseconds
-    if hasLeases, outage >= outageMin.nanoseconds {
-      let end = Instant(nanoseconds: instant.nanoseconds + min(outage, Self.graceNanosecondsMax))
-      graceEnd = max(graceEnd ?? end, end)
+    let start = lastAvailable ?? instant
+    let outage = instant - start
+    let isOutage = hasLeases && outage >= .seconds(1) && outage >= configuration.electionTimeout
+    if isOutage {
+      let isRepeated = lastOutageEnd.map { start - $0 < Self.graceMax } ?? false
+      if !isRepeated || outage >= configuration.requestTimeout
+        || configuration.wal.plantedBug.is(.leasesNeverExpire)
+      {
+        let end = instant + min(outage, Self.graceMax)
+        graceEnd = max(graceEnd ?? end, end)
+      }
     }
     isPaused = graceEnd.map { instant < $0 } ?? false
     if !isPaused, let observed {
       now = Instant(nanoseconds: now.nanoseconds + instant.nanoseconds - observed.nanoseconds)
     }
     let isCommitting = raft.commitIndex == raft.lastIndex || raft.commitIndex != lastCommit
-    if lastAvailable == nil || (raft.leader != nil && isCommitting) { lastAvailable = instant }
+    if lastAvailable == nil || (raft.leader != nil && isCommitting) {
+      lastAvailable = instant
+      if isOutage { lastOutageEnd = instant }
+    }
     (observed, lastCommit) = (instant, raft.commitIndex)
   }
 }

@@ -59,7 +59,12 @@ public enum MemberReport: Equatable, Sendable {
   case checkpointed(LogIndex, bytes: UInt64)
   /// A peer lacks entries that are gone: it was offered the newest checkpoint, at least this one.
   case snapshotOffered(to: NodeID, LogIndex)
+  /// A file of a snapshot is durable. `StoreMember.mapReceived` frees its memory.
+  case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
+  /// A stall has begun, or has ended if it is nil.
+  case stallChanged(Stall?)
+  case authChanged(AuthAudit)
   /// A peer has answered a question after this time.
   case roundTrip(to: NodeID, Duration)
   /// A peer sent bytes that are no frame of this version.

@@ -20,6 +20,8 @@ public struct MemberStats: Sendable {
   public var logBytes: UInt64
   /// A leader is known, and the certificate roles that the cluster was set up with are in force.
   public var isReady: Bool
+  public var stall: Stall?
+  public var isReceivingSnapshot: Bool
 
   public var revision: Int64
   public var compactRevision: Int64

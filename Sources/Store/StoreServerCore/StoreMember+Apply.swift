@@ -83,6 +83,10 @@ extension StoreMember {
       $0.kind == .memberChange || $0.kind == .memberAttributes
     }
     if mayChangeMembers ?? true { membership.isChanged = true }
+    // The changes that a restarted member applies again were logged by its previous process.
+    if catchUp.isOver {
+      for change in outcomes.authChanges { effects.append(.report(.authChanged(change))) }
+    }
     answer(outcomes)
   }
 

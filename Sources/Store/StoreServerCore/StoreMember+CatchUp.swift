@@ -1,21 +1,22 @@
+import WAL
 import Base
 import EtcdAPI
 import KVStore
 import Raft
 
-/// Keeps a member that starts again from answering with less than it had before.
+/// The requests that wait until a member that has just started has a current state.
 ///
-/// Behind a start the state is that of the last checkpoint, or whatever is known to be committed,
-/// and what came after follows within moments. Reads of the state as it is, and new watches, wait
-/// until then: a range would lack keys, and a watch "from now" would tell old writes as new ones.
+/// A member starts with the state of its last checkpoint. Serializable reads and new watches wait
+/// for the rest: a range would lack keys, and a watch "from now" would report old writes as new.
 ///
 /// ```
 ///   started --> a leader says what is committed --> that is applied --> over
-///      \------> no leader for an election time-out, and the state is all this member had --> over
+///      \------> no leader for an election timeout, and the state is all this member had --> over
 /// ```
 ///
-/// Without a leader, a member whose machine lost its power may have had more than its disk tells:
-/// then it goes on waiting.
+/// Two members keep waiting without a leader. After a power loss, a member may have had more than
+/// its disk shows. A member that has never caught up has a state from before it joined, in which
+/// authentication may still be disabled.
 struct CatchUp {
   /// The context of the read that asks a leader how far the cluster is; clients' are counted from
   /// 0.
@@ -66,10 +67,16 @@ extension StoreMember {
     if let index = catchUp.leaderIndex {
       if applied.index >= index { endCatchUp() }
     } else if catchUp.ticksAlone >= configuration.electionTicks, let own = catchUp.ownIndex,
-      applied.index >= own
+      applied.index >= own, hasCaughtUpBefore
     {
       endCatchUp()
     }
+  }
+
+  /// Whether the state is newer than this member's first contact with a leader.
+  private var hasCaughtUpBefore: Bool {
+    keySpace.memberAttributes.contains { $0.member == configuration.id }
+      || configuration.wal.plantedBug.is(.newMemberServes)
   }
 
   mutating func tickCatchUp() {

@@ -1,3 +1,4 @@
+public import Base
 import EtcdAPI
 import KVStore
 import Raft
@@ -13,6 +14,17 @@ extension StoreMember {
   /// The number of commands that this process has applied.
   public var appliedCommandCount: UInt64 { counters.proposalsApplied }
 
+  /// The number of range requests that this process has answered.
+  public var answeredRangeCount: UInt64 { counters.rangesAnswered }
+
+  public var hasLeader: Bool { raft.leader != nil }
+
+  /// Whether this member and the peers that are connected to it could elect a leader.
+  public func hasQuorum(isConnected: (NodeID) -> Bool) -> Bool {
+    let voters = raft.configuration.voters
+    return voters.count { $0 == configuration.id || isConnected($0) } > voters.count / 2
+  }
+
   /// The current state for health checks and metrics.
   public var figures: MemberStats {
     MemberStats(
@@ -23,6 +35,7 @@ extension StoreMember {
       appliedIndex: applied.index,
       logBytes: UInt64(log.segmentCount) * UInt64(log.configuration.segmentBytes),
       isReady: raft.leader != nil && catchUp.isOver && !lacksCertificateRoles,
+      stall: stalls.stall, isReceivingSnapshot: snapshots.receiving != nil,
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
       isCompacting: keySpace.hasCompactionBegun, keys: keySpace.keyCount,
       sizeBytes: keySpace.sizeBytes,

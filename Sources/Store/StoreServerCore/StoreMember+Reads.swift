@@ -1,5 +1,5 @@
 import Base
-import EtcdAPI
+public import EtcdAPI
 import KVStore
 import Protobuf
 import Raft
@@ -23,8 +23,10 @@ extension StoreMember {
       }
       answered += 1
       if case .key(let key) = read.query {
+        counters.rangesAnswered += 1
         answerRange(read, RangeRequest(key: key))
       } else if case .range(let request) = read.query {
+        counters.rangesAnswered += 1
         answerRange(read, request)
       } else if case .rangeStream(let request) = read.query {
         answerRange(read, request)
@@ -57,6 +59,8 @@ extension StoreMember {
       case .leases:
         try keySpace.leaseLeases(identity: read.identity, header: header, into: &reply.buffer)
       case .alarms(let request):
+        // etcd lists alarms through its log, which `etcdctl endpoint health` relies on.
+        if let stall = stalls.stall { return reply.items.append(.end(read.origin, stall.status)) }
         try keySpace.alarms(
           request, adding: peerAlarms, identity: read.identity, header: header, into: &reply.buffer)
       case .members:
@@ -114,7 +118,9 @@ extension StoreMember {
     response.raftAppliedIndex = applied.index.value
     response.isLearner = isLearner
     response.storageVersion = configuration.storageVersion
+    response.downgradeInfo = DowngradeInfo()
     if raft.leader == nil { response.errors.append(EtcdStatus.noLeader.text) }
+    if let stall = stalls.stall { response.errors.append(stall.status.text) }
     response.errors += (keySpace.alarms + peerAlarms).map {
       "memberID:\($0.memberID) alarm:\($0.alarm.name) "
     }
@@ -139,8 +145,8 @@ extension DowngradeRequest {
 }
 
 extension AlarmType {
-  /// As etcd's text form of an alarm spells it.
-  fileprivate var name: String {
+  /// The name of the alarm in etcd's messages and metrics.
+  public var name: String {
     switch self {
     case .none: "NONE"
     case .nospace: "NOSPACE"

@@ -1,5 +1,5 @@
-import Base
-import KVStore
+public import Base
+public import KVStore
 import Raft
 import WAL
 
@@ -36,13 +36,19 @@ struct SnapshotTransfer {
   /// The longest manifest that is taken from a peer: the state beside the segments, and their list.
   static let manifestBytesMax: UInt64 = 1 << 30
 
-  var receiving: Receiving?
-  /// Segments that arrived whole and are not part of the state yet.
-  var collected: [SegmentID: Bytes] = [:]
-  /// Segment files that the disk was asked to write and has not confirmed.
-  var filesWriting = 0
+  /// The transfer pauses while this many segments wait for the disk, which bounds its memory.
+  static let writingMax = 8
 
-  var isInstalling: Bool { receiving != nil }
+  enum Segment {
+    case bytes(Bytes)
+    case mapped(any MappedFile)
+  }
+
+  var receiving: Receiving?
+  /// The complete segments of the snapshot, received or taken from the current state.
+  var collected: [SegmentID: Segment] = [:]
+  /// The segments whose files are being written, in order.
+  var writing = Deque<SegmentID>()
 }
 
 extension StoreMember {
@@ -100,7 +106,9 @@ extension StoreMember {
 
   /// Asks for what comes next of the file on its way.
   private mutating func fetch() {
-    guard var receiving = snapshots.receiving, !receiving.isInstalling else { return }
+    guard var receiving = snapshots.receiving, !receiving.isInstalling,
+      snapshots.writing.count < SnapshotTransfer.writingMax
+    else { return }
     receiving.chunksDue = configuration.limits.snapshotChunksInFlight
     receiving.idleTicks = 0
     snapshots.receiving = receiving
@@ -128,6 +136,11 @@ extension StoreMember {
     guard UInt64(chunk.bytes.count) <= chunk.total - min(chunk.offset, chunk.total),
       !chunk.bytes.isEmpty
     else { return }
+    // Without another reference, the buffer is not copied for each chunk.
+    snapshots.receiving = nil
+    if chunk.offset == 0 {
+      receiving.buffer = ByteBuffer(capacity: Int(min(chunk.total, 32 << 20)))
+    }
     receiving.buffer.write(chunk.bytes)
     receiving.idleTicks = 0
     receiving.chunksDue -= 1
@@ -151,14 +164,16 @@ extension StoreMember {
         return
       }
       receiving.manifest = manifest
-      for segment in segments where localSegment(segment) == nil {
-        receiving.missing.append(segment)
+      for segment in segments where snapshots.collected[segment] == nil {
+        // Kept here, because a compaction may rewrite the current state's segment meanwhile.
+        snapshots.collected[segment] = localSegment(segment)
+        if snapshots.collected[segment] == nil { receiving.missing.append(segment) }
       }
     } else if let segment = receiving.missing.first, CRC32C.checksum(bytes) == segment.checksum {
       // A segment that fails its checksum is fetched again.
       _ = receiving.missing.popFirst()
-      snapshots.collected[segment] = bytes
-      snapshots.filesWriting += 1
+      snapshots.collected[segment] = .bytes(bytes)
+      snapshots.writing.append(segment)
       checkpoint.files.insert(segment)
       submit(Array(configuration.writing(bytes, as: segment).joined()), .snapshotSegment)
     }
@@ -177,16 +192,21 @@ extension StoreMember {
     }
   }
 
-  /// A segment whose file is on disk and whose bytes are here.
-  private func localSegment(_ segment: SegmentID) -> Bytes? {
-    if let bytes = snapshots.collected[segment] { return bytes }
-    return checkpoint.files.contains(segment) ? keySpace.segment(segment) : nil
+  /// Returns a segment of the current state, if its file is on disk and it is not damaged.
+  private func localSegment(_ id: SegmentID) -> SnapshotTransfer.Segment? {
+    guard checkpoint.files.contains(id), let bytes = keySpace.segment(id) else { return nil }
+    return keySpace.mappedFile(of: id).map { .mapped($0) } ?? .bytes(bytes)
+  }
+
+  /// Replaces the memory of a received segment with its file. The installation verifies the file.
+  public mutating func mapReceived(_ id: SegmentID, to file: any MappedFile) {
+    if snapshots.collected[id] != nil { snapshots.collected[id] = .mapped(file) }
   }
 
   /// Writes the manifest, once all files and the checkpoint under way are written.
   private mutating func installSnapshot() {
     guard var receiving = snapshots.receiving, var manifest = receiving.manifest,
-      receiving.missing.isEmpty, snapshots.filesWriting == 0, checkpoint.writing == nil,
+      receiving.missing.isEmpty, snapshots.writing.isEmpty, checkpoint.writing == nil,
       !receiving.isInstalling
     else { return }
     guard manifest.snapshot.last.index > applied.index else {
@@ -201,7 +221,16 @@ extension StoreMember {
   }
 
   mutating func snapshotSegmentWritten() {
-    snapshots.filesWriting -= 1
+    let wasPaused = snapshots.writing.count == SnapshotTransfer.writingMax
+    // Encrypted files cannot be read in place.
+    if let id = snapshots.writing.popFirst(), configuration.encryption.current == nil {
+      effects.append(.report(.segmentReceived(id, CheckpointManifest.file(id))))
+    }
+    if wasPaused, let receiving = snapshots.receiving,
+      receiving.manifest == nil || !receiving.missing.isEmpty
+    {
+      fetch()
+    }
     installSnapshot()
   }
 
@@ -221,8 +250,10 @@ extension StoreMember {
         segments: try KeySpaceRestoration.segments(of: manifest.state))
       installed = try restore(manifest)
     } catch {
-      stop(.undecodable(snapshot.last.index))
-      return
+      guard case .wrongSegment(let id) = error, case .mapped? = snapshots.collected[id] else {
+        return stop(.undecodable(snapshot.last.index))
+      }
+      return stop(.damaged(CheckpointManifest.file(id)))
     }
     snapshots = SnapshotTransfer()
     if snapshot.last.index <= applied.index {
@@ -251,13 +282,18 @@ extension StoreMember {
     effects.append(.report(.snapshotInstalled(snapshot.last.index)))
   }
 
-  /// The state that a manifest names, of segments that are here.
-  private func restore(_ manifest: CheckpointManifest) throws(KVFormatError) -> KeySpace {
+  /// Builds the state that a manifest names from the collected segments.
+  private mutating func restore(_ manifest: CheckpointManifest) throws(KVFormatError) -> KeySpace {
     var restoration = try KeySpaceRestoration(
       manifest: manifest.state, configuration: configuration.keySpace)
     while let id = restoration.next {
-      guard let bytes = localSegment(id) else { throw .wrongSegment(id) }
-      try restoration.add(bytes)
+      switch snapshots.collected[id] {
+      case .bytes(let bytes): try restoration.add(bytes)
+      case .mapped(let file): try restoration.add(mapped: file)
+      case nil: throw .wrongSegment(id)
+      }
+      // The state has copied the bytes.
+      snapshots.collected[id] = nil
     }
     return try restoration.finish()
   }

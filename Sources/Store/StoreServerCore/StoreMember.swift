@@ -54,6 +54,7 @@ public struct StoreMember: ~Copyable, Core {
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
   var leaseClock = LeaseClock()
+  var stalls: StallDetector
   var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
   /// Looked up only: the order reaches no effect.
@@ -87,6 +88,9 @@ public struct StoreMember: ~Copyable, Core {
   var marked = EntryID.zero
   var autoCompaction: AutoCompaction
 
+  /// Raft tolerates lost messages, and a disk that hangs must not fill the memory.
+  private static let heldMessagesMax = 100_000
+
   struct HeldMessage {
     let sequence: StoreSequence
     let peer: NodeID
@@ -103,7 +107,7 @@ public struct StoreMember: ~Copyable, Core {
     now = moment
     leaseClock.advance(
       to: moment.instant, raft: raft, hasLeases: keySpace.leaseCount > 0,
-      outageMin: max(.seconds(1), configuration.electionTimeout))
+      configuration: configuration)
     requestDeadline = moment.instant + configuration.requestTimeout
     swap(&effects, &self.effects)
     let firstEffect = self.effects.count
@@ -178,6 +182,7 @@ public struct StoreMember: ~Copyable, Core {
     expireBackups()
     returnRefused()
     releaseHeldWrites()
+    detectStalls()
     tickCatchUp()
     maintain()
     tickSnapshot()
@@ -248,7 +253,7 @@ public struct StoreMember: ~Copyable, Core {
         let frame = raftFrames.frame(message)
         if storesBegun <= storesDone {
           effects.append(.send(frame, to: message.to))
-        } else {
+        } else if held.count < Self.heldMessagesMax {
           held.append(HeldMessage(sequence: storesBegun, peer: message.to, frame: frame))
         }
       case .committed:
@@ -304,7 +309,7 @@ public struct StoreMember: ~Copyable, Core {
     membership.liveness.received(from: peer)
     switch frame {
     case .raft(let message):
-      guard message.from == peer, fitsLog(message) else { return }
+      guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
       clearAlarm(forDamaged: peer)
       guard isIntroduced(to: peer) else {
         introduce(to: peer)
@@ -421,6 +426,8 @@ struct DiskQueue {
   private var outstanding = Deque<(token: DiskToken, purpose: Purpose)>()
   private var next: UInt64 = 1
 
+  var oldest: DiskToken? { outstanding.first?.token }
+
   mutating func begin(_ purpose: Purpose) -> DiskToken {
     let token = DiskToken(next)
     next += 1
@@ -446,6 +453,7 @@ struct MemberCounters {
   var proposalsFailed: UInt64 = 0
   var readsFailed: UInt64 = 0
   var ranges: UInt64 = 0
+  var rangesAnswered: UInt64 = 0
   var readOnlyTransactions: UInt64 = 0
   var readsRetried: UInt64 = 0
   var watchEvents: UInt64 = 0

@@ -4,6 +4,10 @@ public import Base
 public enum StorePlantedBug: String, PlantableBug {
   /// A member answers behind a start before it has all that it had.
   case answersBehind = "answers-behind"
+  /// A new member serves its empty state if it finds no leader.
+  case newMemberServes = "new-member-serves"
+  /// Every slow commit extends all leases.
+  case leasesNeverExpire = "leases-never-expire"
   /// What a start reads of the log counts as durable, though its sync may have failed.
   case trustedTail = "trusted-tail"
   /// A batch of the log is written, and not synced.

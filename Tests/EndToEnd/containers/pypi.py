@@ -31,7 +31,7 @@ def directory(*arguments: str) -> str:
 
 def imported_by_tests() -> str:
     return directory("aiosmtpd==1.4.6", "cryptography==46.0.3", "grpcio==1.86.1", "marathon==0.13.0", "mesoshttp==0.4.2",
-                     "protobuf==7.37.1", "PyJWT==2.10.1", "PyYAML==6.0.2")
+                     "protobuf==7.37.1", "PyJWT==2.10.1", "PyYAML==6.0.2", "websocket-client==1.8.0")
 
 
 def kubernetes_clients() -> str:

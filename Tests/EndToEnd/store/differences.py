@@ -24,7 +24,7 @@ def explain(method, request, ours, theirs):
 @difference
 def newer_fields(method, request, ours, theirs):
     """3.6 has further fields in the answers of Status and HashKV"""
-    newer = {"Status": ["storageVersion", "dbSizeQuota"], "HashKV": ["hash_revision"]}
+    newer = {"Status": ["storageVersion", "dbSizeQuota", "downgradeInfo"], "HashKV": ["hash_revision"]}
     return method in newer and without(ours, *newer[method]) == theirs
 
 

@@ -95,7 +95,7 @@ class Tokens(UsersCase):
         for flag, text in [("--auth-token=jwt,sign-method=RS256,priv-key=ed", "wrong type for RS256"),
                            ("--auth-token=jwt,sign-method=none", "sign-method is required and must be one of"),
                            ("--auth-token=jwt,sign-method=ES256,pub-key=absent", "cannot read absent"),
-                           ("--auth-token=jwt,sign-method=HS256,tll=1m", "tll=1m"), ("--bcrypt-cost=3", "4 to 31")]:
+                           ("--auth-token=jwt,sign-method=HS256,tll=1m", "tll=1m")]:
             done = run(KEELSON, "store", "serve", flag, check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(text, done.stderr)

@@ -19,6 +19,7 @@ extension HTTP2ServerHalf {
     switch user?.callOpened(request, on: id(stream), from: peer) {
     case nil: break
     case .refuse(let status): http2.sendStatus(stream: stream, status)
+    case .refuseUnprocessed: http2.reset(stream: stream, .refusedStream)
     case .accept(let tag):
       let timeout = request.timeoutNanoseconds
       let call = OpenCalls.Call(tag: tag, usesGzip: request.usesGzip, hasDeadline: timeout != nil)

@@ -86,6 +86,8 @@ public enum CallAdmission: Sendable {
   /// `tag` comes back with everything that happens on the call.
   case accept(tag: UInt32)
   case refuse(GRPCStatus)
+  /// Resets the stream with REFUSED_STREAM. Clients then retry even a write, at another server.
+  case refuseUnprocessed
 }
 
 /// How far a client has taken an answer: of two looks at it, equal ones mean that it took nothing.

@@ -256,6 +256,11 @@ extension KeySpace {
 
   // MARK: Mapped files
 
+  /// Returns the file of a sealed segment, or nil if the segment is in memory or does not exist.
+  public func mappedFile(of id: SegmentID) -> (any MappedFile)? {
+    log.identities.firstIndex(of: id).flatMap { log.segments[$0].memory.file }
+  }
+
   /// Sealed segments that are not read from mapped files yet.
   public var unmappedSegments: [SegmentID] { log.unmapped }
 

@@ -9,6 +9,10 @@ struct AuthOptions: Equatable, Sendable {
   /// How long a JWT is valid, or a simple token after its last use.
   private(set) var tokenLifetime: Duration
   let bcryptCost: Int
+  /// False for an empty `--auth-token`, with which etcd accepts only certificates.
+  let usesTokens: Bool
+  /// Messages about values that were replaced, for the log.
+  let warnings: [String]
   /// Whether a client certificate's CN names a user.
   let trustsCommonName: Bool
   /// The value of `--auth-token`, which stands for the key in comparisons.
@@ -35,10 +39,10 @@ struct AuthOptions: Equatable, Sendable {
   init(_ values: FlagValues) throws(ConfigurationError) {
     tokenFlag = values.text("auth-token")
     trustsCommonName = values.boolean("client-cert-auth")
-    bcryptCost = Int(clamping: values.integer("bcrypt-cost"))
-    guard Bcrypt.costs.contains(bcryptCost) else {
-      throw .unusable("--bcrypt-cost", reason: "expected a number from 4 to 31")
-    }
+    usesTokens = !tokenFlag.isEmpty
+    let cost = Int(clamping: values.integer("bcrypt-cost"))
+    bcryptCost = Bcrypt.costs.contains(cost) ? cost : 10
+    warnings = bcryptCost == cost ? [] : ["--bcrypt-cost must be from 4 to 31; using 10"]
     let seconds = values.integer("auth-token-ttl")
     guard (0...1 << 32).contains(seconds) else {
       throw .unusable(
@@ -47,7 +51,7 @@ struct AuthOptions: Equatable, Sendable {
     // As in etcd, 0 is the default.
     tokenLifetime = .seconds(seconds == 0 ? 300 : seconds)
     let parts = tokenFlag.split(byte: ",").map(String.init)
-    if parts == ["simple"] { return }
+    if parts == ["simple"] || !usesTokens { return }
     guard parts.first == "jwt" else {
       throw Self.invalid(
         "the token type must be \"simple\", or \"jwt\" with options, such as "

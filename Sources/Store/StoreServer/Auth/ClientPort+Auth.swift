@@ -1,3 +1,4 @@
+import EventLoop
 import Base
 import EtcdAPI
 import HTTP
@@ -17,7 +18,8 @@ extension ClientPort {
       !token.isEmpty, let owner
     else { return certificate }
     var identity = certificate ?? ClientIdentity(commonName: Bytes(), organizations: [])
-    identity.user = tokens.user(of: token, secret: owner.tokenSecret, at: Machine.wallTime())
+    identity.user =
+      tokens?.user(of: token, secret: owner.tokenSecret, at: Machine.wallTime()) ?? .invalidToken
     return identity
   }
 
@@ -30,10 +32,13 @@ extension ClientPort {
 
   func begin(_ job: PasswordJob) {
     guard let owner else { return }
-    let (origin, issuer) = (job.origin, tokens.issuer(secret: owner.tokenSecret))
+    let (origin, issuer) = (job.origin, tokens?.issuer(secret: owner.tokenSecret))
     passwords.add(job, issuer: issuer) { [weak self] in
       self?.calls.method(of: origin) != nil
     } completion: { [weak self] outcome in
+      if case .verify(let user, _, _) = job.work, case .refused(.authenticationFailed) = outcome {
+        self?.logger.warn("authentication failed", ["user": user.prefix(255).text])
+      }
       self?.finish(origin, with: outcome)
     }
   }

@@ -17,7 +17,8 @@ final class PasswordWorkers {
 
   private struct Entry {
     let job: PasswordJob
-    let issuer: Tokens.Issuer
+    /// Nil if the member issues no tokens.
+    let issuer: Tokens.Issuer?
     let isWanted: () -> Bool
     let completion: (Outcome) -> Void
   }
@@ -41,7 +42,7 @@ final class PasswordWorkers {
 
   /// Queues a job. It is dropped if `isWanted` is false before or after the work.
   func add(
-    _ job: PasswordJob, issuer: Tokens.Issuer, isWanted: @escaping () -> Bool,
+    _ job: PasswordJob, issuer: Tokens.Issuer?, isWanted: @escaping () -> Bool,
     completion: @escaping (Outcome) -> Void
   ) {
     guard waiting.count < Self.waitingMax else { return completion(.refused(.tooManyRequests)) }
@@ -64,7 +65,7 @@ final class PasswordWorkers {
     }
   }
 
-  private static func perform(_ job: PasswordJob, cost: Int, issuer: Tokens.Issuer) -> Outcome {
+  private static func perform(_ job: PasswordJob, cost: Int, issuer: Tokens.Issuer?) -> Outcome {
     guard case .verify(let user, let hash, let revision) = job.work else {
       guard job.password.count <= Bcrypt.passwordBytesMax,
         let request = job.request(with: Bcrypt.hash(job.password, cost: cost))
@@ -73,6 +74,7 @@ final class PasswordWorkers {
       }
       return .request(request)
     }
+    guard let issuer else { return .refused(.authenticationFailed) }
     // An unknown user takes as long as a wrong password, so the time does not tell who exists.
     if hash.isEmpty { _ = Bcrypt.hash(job.password, cost: cost) }
     guard Bcrypt.matches(job.password, hash: hash) else { return .refused(.authenticationFailed) }

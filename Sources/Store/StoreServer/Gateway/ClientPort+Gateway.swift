@@ -1,4 +1,5 @@
 import Base
+import Cryptography
 import EtcdAPI
 import EventLoop
 import HTTP
@@ -13,6 +14,8 @@ struct GatewayCall {
   /// The timer of a `Grpc-Timeout` header.
   var deadline: LoopTimer?
   var hasSentHead = false
+  /// Set if the client has upgraded the request to a WebSocket.
+  var socket: GatewaySocket?
 }
 
 /// etcd's JSON gateway: HTTP requests become calls, and their responses become JSON.
@@ -28,6 +31,11 @@ extension ClientPort {
     fields.append(FieldName.contentType, Self.json)
     guard let route = GatewayRoute(path: request.path) else {
       return respond(EtcdStatus(code: 5, text: "Not Found"), fields, on: stream)
+    }
+    if route.method == .watch || route.method == .leaseKeepAlive,
+      let handshake = WebSocketHandshake(request.fields)
+    {
+      return serveWebSocket(request, handshake, route, fields, on: stream)
     }
     guard request.method == Self.post else {
       fields.append("allow", Self.post)
@@ -52,6 +60,47 @@ extension ClientPort {
       halfClose(origin)
     } catch {
       respond(error, fields, on: stream)
+    }
+  }
+
+  private func serveWebSocket(
+    _ request: HTTPRequest, _ handshake: WebSocketHandshake, _ route: GatewayRoute,
+    _ fields: HeaderFields, on stream: HTTPStreamID
+  ) {
+    let origin = RequestOrigin(stream)
+    var metadata = Self.metadata(in: request.fields)
+    // Browsers cannot set headers, so etcd takes a token from the subprotocols "Bearer, TOKEN".
+    let hasToken = handshake.subprotocols.count == 2 && handshake.subprotocols[0] == "Bearer"
+    if hasToken { metadata.append("token", Bytes(handshake.subprotocols[1])) }
+    do throws(EtcdStatus) {
+      guard gateway.allowsWebSocket(request.fields) else {
+        throw EtcdStatus(code: 7, text: "the origin of this page is not listed in --cors")
+      }
+      try open(try method(of: route), on: origin, from: request.peer, metadata: metadata)
+    } catch {
+      return respond(error, fields, on: stream)
+    }
+    let socket = GatewaySocket(messageBytesMax: 2 * messageBytesMax) { [weak self] in
+      self?.handle($0, of: route, on: origin)
+    }
+    gatewayCalls[origin] = GatewayCall(
+      encoder: GatewayResponseEncoder(route), fields: fields, socket: socket)
+    let answer = handshake.answer(subprotocol: hasToken ? "Bearer" : nil) { Digest.hash($0, .sha1) }
+    if server?.switchProtocols(answer, on: stream, to: socket) != true { cancel(origin) }
+  }
+
+  private func handle(
+    _ event: GatewaySocket.Event, of route: GatewayRoute, on origin: RequestOrigin
+  ) {
+    switch event {
+    case .writable: resume(origin)
+    case .closed: cancel(origin)
+    case .received(let json):
+      do throws(EtcdStatus) {
+        for message in try messages(in: json, of: route) { receive(message, on: origin) }
+      } catch {
+        refuse(origin, error)
+      }
     }
   }
 
@@ -133,6 +182,7 @@ extension ClientPort {
     } catch {
       return refuse(origin, Self.status(of: error))
     }
+    if let socket = call.socket { return socket.send(line: chunk) }
     if !call.hasSentHead { server?.sendHead(.ok, call.fields, on: origin.id) }
     call.hasSentHead = true
     gatewayCalls[origin] = call
@@ -157,7 +207,10 @@ extension ClientPort {
     let last =
       status.code == 0
       ? call.encoder.ending : GatewayResponseEncoder.encode(status, isStream: isStream)
-    if !call.hasSentHead {
+    if let socket = call.socket {
+      if status.code != 0 { socket.send(line: last) }
+      socket.close()
+    } else if !call.hasSentHead {
       let code = StatusCode(rawValue: GatewayResponseEncoder.httpStatus(status))
       server?.respond(code, call.fields, body: last, on: stream)
     } else if status.code == 0 || isStream {

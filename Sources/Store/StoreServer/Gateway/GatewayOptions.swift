@@ -71,6 +71,12 @@ struct GatewayOptions: Equatable, Sendable {
     return fields
   }
 
+  /// Whether a request may open a WebSocket. Browsers do not apply CORS to those themselves.
+  func allowsWebSocket(_ request: HeaderFields) -> Bool {
+    guard let origins, let origin = request["origin"] else { return true }
+    return origins.contains(origin)
+  }
+
   private static let anyOrigin = corsFields(origin: "*")
 
   private static func corsFields(origin: Bytes) -> HeaderFields {

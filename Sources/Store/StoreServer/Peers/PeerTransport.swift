@@ -163,6 +163,8 @@ package final class PeerTransport: Network {
   /// Whether a connection to the peer stands, or frames wait for one that is about to.
   package func takesFrames(for peer: NodeID) -> Bool { outgoing[peer]?.takesFrames ?? false }
 
+  func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
+
   /// Peers to whom frames flow.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }
 

@@ -11,8 +11,8 @@ enum CompactionRetention {
     mode: String, retention text: String
   ) throws(ConfigurationError) -> AutoCompactionPolicy {
     switch mode {
-    case "periodic": try periodic(text)
-    case "revision": try revisions(text)
+    case "periodic": text.isEmpty ? .off : try periodic(text)
+    case "revision": text.isEmpty ? .off : try revisions(text)
     case "": throw .compactionModeUndefined
     default: throw .unknownCompactionMode(mode)
     }

@@ -25,7 +25,6 @@ public enum ConfigurationError: Error, Equatable, Sendable {
   case notPositive(flag: String)
   case negative(flag: String)
   case tooLarge(flag: String, max: Int)
-  case tooShort(flag: String, minimumMilliseconds: Int64)
   case notAFlag(String)
   case unknownClusterState(String)
   case compactionModeUndefined
@@ -97,8 +96,6 @@ extension ConfigurationError: CustomStringConvertible {
       "--\(flag) must not be negative"
     case .tooLarge(let flag, let max):
       "--\(flag) must be at most \(max)"
-    case .tooShort(let flag, let minimum):
-      "--\(flag) must be at least \(minimum)ms"
     case .notAFlag(let operand):
       "'\(operand)' is not a valid flag"
     case .unknownClusterState(let state):

@@ -267,7 +267,7 @@ extension StoreConfiguration {
     (cluster, local) = try Self.founding(values)
     mayBootstrap = try Self.mayBootstrap(values.text("initial-cluster-state"))
     forcesNewCluster = values.boolean("force-new-cluster")
-    learnersMax = try Self.positive("max-learners", values)
+    learnersMax = try Self.nonNegative("max-learners", values)
     mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
@@ -295,22 +295,41 @@ extension StoreConfiguration {
     gateway = try GatewayOptions(values)
     auth = try AuthOptions(values)
     transactionOperationsMax = try Self.positive("max-txn-ops", values)
-    requestBytesMax = try Self.positive("max-request-bytes", values)
-    guard requestBytesMax <= MemberLimits.requestBytesCeiling else {
-      throw .tooLarge(flag: "max-request-bytes", max: MemberLimits.requestBytesCeiling)
-    }
-    streamsPerConnectionMax = try Self.positive("max-concurrent-streams", values)
-    let progress = "watch-progress-notify-interval"
-    watchProgressInterval = Self.duration(progress, values)
-    guard watchProgressInterval >= .milliseconds(100) else {
-      throw .tooShort(flag: progress, minimumMilliseconds: 100)
-    }
+    warnings += auth.warnings
+    requestBytesMax = try Self.requestBytesMax(values, &warnings)
+    let streams = try Self.nonNegative("max-concurrent-streams", values)
+    streamsPerConnectionMax = streams == 0 ? Int(Int32.max) : min(streams, Int(Int32.max))
+    watchProgressInterval = Self.watchProgressInterval(values, &warnings)
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
     encryptionKeyFile = values.text("encryption-key-file")
     log = try LogOptions(values)
     keepAlive = KeepAlive(values)
     slowApplyThreshold = Self.duration("warning-apply-duration", values)
+  }
+
+  private static func requestBytesMax(
+    _ values: FlagValues, _ warnings: inout [String]
+  ) throws(ConfigurationError) -> Int {
+    let (given, ceiling) = (
+      try positive("max-request-bytes", values), MemberLimits.requestBytesCeiling
+    )
+    if given > ceiling {
+      warnings.append("--max-request-bytes is limited to \(ceiling); larger requests are refused")
+    }
+    return min(given, ceiling)
+  }
+
+  /// As in etcd, 0 selects the default, and the minimum replaces a shorter interval.
+  private static func watchProgressInterval(
+    _ values: FlagValues, _ warnings: inout [String]
+  ) -> Duration {
+    let given = duration("watch-progress-notify-interval", values)
+    guard given > .zero else { return .seconds(600) }
+    if given < .milliseconds(100) {
+      warnings.append("--watch-progress-notify-interval must be at least 100ms; using 100ms")
+    }
+    return max(given, .milliseconds(100))
   }
 
   private static func clientAndMetricsURLs(
@@ -389,6 +408,14 @@ extension StoreConfiguration {
   ) throws(ConfigurationError) -> Int {
     let value = values.integer(flag)
     guard value > 0 else { throw .notPositive(flag: flag) }
+    return Int(clamping: value)
+  }
+
+  private static func nonNegative(
+    _ flag: String, _ values: FlagValues
+  ) throws(ConfigurationError) -> Int {
+    let value = values.integer(flag)
+    guard value >= 0 else { throw .negative(flag: flag) }
     return Int(clamping: value)
   }
 

@@ -68,6 +68,9 @@ extension StoreMember {
     introduction = Introduction(
       isNewborn: raft.term == .zero && raft.lastIndex == .zero
         && configuration.firstRoster.members.count > 1)
+    stalls = StallDetector(
+      timeoutTicks: max(
+        configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
     appliedAt = time.instant
     now = time
     // Numbers of another life never come near: 2^32 of them take longer than any process lives.
