@@ -20,6 +20,8 @@ final class Administrator {
     case awaitStop
     case add(isLearner: Bool)
     case join(isLearner: Bool)
+    /// The new member runs, but cannot reach its peers before this time.
+    case isolated(until: Instant, isLearner: Bool)
     case promote
     case done
   }
@@ -57,6 +59,10 @@ final class Administrator {
     case .add(let isLearner):
       call(.memberAdd, MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner))
     case .join(let isLearner): join(isLearner: isLearner)
+    case .isolated(let until, let isLearner):
+      guard world.queue.now >= until else { break }
+      isolate(false)
+      step = isLearner ? .promote : .choose
     case .promote: call(.memberPromote, MemberPromoteRequest(id: host.id.value))
     case .done: return
     }
@@ -144,7 +150,7 @@ final class Administrator {
     else { return }
     host.id = NodeID(entry.id)
     host.disk = SimulatedDisk(random: world.random.fork())
-    (host.mark, host.past) = (nil, PastState())
+    (host.mark, host.past) = (nil, PastState(joiningAt: Int64(world.revisionTimes.count) - 1))
     (host.isLeaving, host.isRolledBack, host.isVacant) = (false, false, false)
     host.configuration.id = host.id
     host.configuration.initialMembers = [
@@ -153,8 +159,19 @@ final class Administrator {
     ]
     host.configuration.roster = roster
     world.counters.replacements += 1
+    let isIsolated = !world.isCalm && world.random.chance(Ratio(1, in: 3))
+    if isIsolated { isolate(true) }
     world.start(host.number)
-    step = isLearner ? .promote : .choose
+    step =
+      isIsolated
+      ? .isolated(until: world.queue.now + .milliseconds(1_500), isLearner: isLearner)
+      : isLearner ? .promote : .choose
+  }
+
+  private func isolate(_ isBlocked: Bool) {
+    for peer in world.hosts.indices where peer != host.number {
+      world.setBlocked(isBlocked, from: peer, to: host.number)
+    }
   }
 
   private func call(_ method: Method, _ request: some ProtobufMessage) {

@@ -8,7 +8,7 @@ import WAL
 struct FaultPlan {
   enum Fault: CaseIterable {
     case crash, crashAtEffect, crashOfAll, partition, oneWay, clog, pause, breakLink, diskStall
-    case diskFull, syncError, slowLink, clockJump
+    case diskFull, syncError, slowLink, clockJump, slowDisk, hungDisk, narrowLink
   }
 
   var memberCount: Int
@@ -51,7 +51,7 @@ struct FaultPlan {
     watches = [
       WatchCreateRequest(key: "k", rangeEnd: "l", startRevision: 1, prevKv: true),
       WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]), startRevision: 1),
-      WatchCreateRequest(key: "k1", startRevision: 1),
+      WatchCreateRequest(key: "k1", startRevision: 1, progressNotify: true),
     ]
     retention = Self.retention([300, 1_000, 2_000], &random)
   }
@@ -105,6 +105,7 @@ struct FaultPlan {
     configuration.limits.compactionBytesPerTurn = scale * 2 << 10
     configuration.limits.hashCheckPeriod = .seconds(2 * scale)
     configuration.limits.promisesWritePeriod = .seconds(scale)
+    if !watches.isEmpty { configuration.limits.watchProgressPeriod = .milliseconds(300) }
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }
@@ -142,6 +143,12 @@ extension World {
         links[number][peer].slowness = .milliseconds(random.below(120))
       }
     case .clockJump: host.wallOffset += Int64(random.below(7_200_000)) - 3_600_000
+    case .slowDisk:
+      host.syncDelay = host.syncDelay == .zero ? .milliseconds(random.below(1_500)) : .zero
+    case .hungDisk: setDiskHung(!host.isDiskHung, of: host)
+    case .narrowLink:
+      let rate = random.chance(Ratio(2, in: 3)) ? 10_000 << random.below(4) : nil
+      for peer in hosts.indices where peer != number { links[peer][number].bytesPerSecond = rate }
     }
   }
 
@@ -179,9 +186,12 @@ extension World {
       host.disk.syncsToFail = 0
       host.disk.operationsBeforeCrash = nil
       host.stalledUntil = queue.now
+      host.syncDelay = .zero
+      setDiskHung(false, of: host)
       unpause(host.number)
       for peer in hosts.indices where peer != host.number {
         links[host.number][peer].slowness = .zero
+        links[host.number][peer].bytesPerSecond = nil
         setBlocked(false, from: host.number, to: peer)
       }
       queue.plan(.start(host: host.number), after: .milliseconds(100))

@@ -14,6 +14,13 @@ struct PastState {
   /// What the present process must show.
   private(set) var owed: Int64 = 0
 
+  init() {}
+
+  /// The state of a member that joins a cluster at this revision, and must not serve an older one.
+  init(joiningAt revision: Int64) {
+    owed = revision
+  }
+
   mutating func note(revision: Int64, figures: MemberStats) {
     self.revision = revision
     if figures.durableIndex >= figures.appliedIndex { kept = max(kept, revision) }

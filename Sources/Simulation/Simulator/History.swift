@@ -116,10 +116,13 @@ public struct WatchRecord: Equatable, Sendable {
     public let at: Instant
     /// The events of one response, or of several that its fragments make up.
     public let events: [Event]
+    /// The revision of a progress notification, which has no events.
+    public let progress: Int64?
 
-    public init(at: Instant, events: [Event]) {
+    public init(at: Instant, events: [Event], progress: Int64? = nil) {
       self.at = at
       self.events = events
+      self.progress = progress
     }
   }
 

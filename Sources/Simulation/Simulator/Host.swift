@@ -26,6 +26,12 @@ final class Host {
   var isResumePlanned = false
   /// The disk does nothing before.
   var stalledUntil = Instant(nanoseconds: 0)
+  /// The time that every sync takes in addition.
+  var syncDelay = Duration.zero
+  /// The same for the log alone. A commit can wait for several other syncs, and so time out.
+  var logSyncDelay = Duration.zero
+  /// The disk starts no further operation.
+  var isDiskHung = false
   /// The process dies behind this many further effects.
   var effectsBeforeCrash: Int?
   /// A disk fault was injected, so the member may stop.
@@ -58,6 +64,7 @@ final class Host {
   }
 
   var isRunning: Bool { member != nil || repair != nil }
+  var servesClients: Bool { member != nil && member?.figures.stall != .ownDisk }
   var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
 
   /// Whether this machine's member takes a connection with the other one's.
@@ -262,8 +269,16 @@ extension World {
       mapSegments(of: host)
     case .hashMismatch(let peer, let revision):
       violations.append("m\(host.number + 1) and \(peer) have different hashes at \(revision)")
-    case .snapshotOffered, .roundTrip, .peerDamaged:
+    case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
       break
+    case .segmentReceived(let segment, let file):
+      if let mapping = host.disk.map(file) { host.member?.mapReceived(segment, to: mapping) }
+    case .stallChanged(let stall):
+      guard stall == .ownDisk else { return }
+      // The real member refuses the calls of its clients, which then use another member.
+      for (number, connection) in connections.enumerated() where connection.host == host.number {
+        if case .client = connection.owner { closeFromHost(number) }
+      }
     case .snapshotInstalled:
       counters.snapshots += 1
       mapSegments(of: host)
@@ -303,14 +318,25 @@ extension World {
 
   // MARK: - Disks
 
+  func setDiskHung(_ isHung: Bool, of host: Host) {
+    host.isDiskHung = isHung
+    if host.isRunning { planDisk(host) }
+  }
+
   private func planDisk(_ host: Host) {
-    guard !host.isDiskBusy, let operation = host.disk.nextOperation else { return }
+    guard !host.isDiskBusy, !host.isDiskHung, let operation = host.disk.nextOperation else {
+      return
+    }
     host.isDiskBusy = true
     var delay = Duration.microseconds(5 + random.below(40))
     switch operation {
     case .sync, .syncFolder:
       delay = .microseconds(200 + random.below(2_000))
       if random.chance(Ratio(1, in: 200)) { delay = .milliseconds(20 + random.below(100)) }
+      delay += host.syncDelay
+      if case .sync(let file) = operation, file.folder == host.configuration.wal.folder {
+        delay += host.logSyncDelay
+      }
     case .makeFolder, .create, .write, .rename, .remove: break
     }
     let start = max(queue.now, host.stalledUntil)

@@ -17,6 +17,8 @@ struct Link {
   var sentCount = 0
   /// What this direction adds to every frame.
   var slowness = Duration.zero
+  /// The bandwidth; nil if it is unlimited.
+  var bytesPerSecond: Int?
 }
 
 /// Bytes under way between two members.
@@ -35,7 +37,12 @@ extension World {
     // A full queue drops what it cannot take, and that of a new connection is empty.
     if !isCalm, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
     let delay = .microseconds(100 + random.below(400)) + links[source][target].slowness
-    let arrival = max(queue.now + delay, links[source][target].lastArrival)
+    var arrival = max(queue.now + delay, links[source][target].lastArrival)
+    if let rate = links[source][target].bytesPerSecond {
+      // The sender's queue is full.
+      if arrival - queue.now > .seconds(3) { return }
+      arrival = arrival + .microseconds(bytes.count * 1_000_000 / rate)
+    }
     links[source][target].lastArrival = arrival
     let frame = Frame(
       source: source, target: target, connection: links[source][target].connection, bytes: bytes)

@@ -236,7 +236,7 @@ final class SimulatedClient {
 
   private func dialled(_ host: Int) {
     dialling.remove(host)
-    let isServing = world.hosts[host].member != nil
+    let isServing = world.hosts[host].servesClients
     if isServing { connections[host] = world.openConnection(.client(number), to: host) }
     for id in open.filter({ $0.host == host && $0.connection == nil }).map(\.id) {
       // What one of them causes may end another one.

@@ -139,6 +139,8 @@ public enum Simulation {
       let isRescue = seed % 8 == 5 && plan.memberCount > 1
       world.disaster = Disaster(isRescue ? .rescue : .restore, of: world)
     }
+    if seed % 4 == 2 { world.diskScenario = .allSlow }
+    if seed % 4 == 3, plan.memberCount > 1 { world.diskScenario = .oneHung }
     world.changesKeys = seed % 5 == 2
     return world
   }

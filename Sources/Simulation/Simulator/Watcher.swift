@@ -50,11 +50,12 @@ extension World {
   private func delivered(_ result: Result<WatchBatch, StoreError>, to number: Int) {
     switch result {
     case .success(let batch):
-      guard !batch.isProgress else { return }
       counters.events += batch.events.count
       let run = history.watches[number].runs.count - 1
       history.watches[number].runs[run].deliveries.append(
-        WatchRecord.Delivery(at: queue.now, events: batch.events))
+        WatchRecord.Delivery(
+          at: queue.now, events: batch.events,
+          progress: batch.isProgress ? batch.header.revision : nil))
     case .failure(.compacted(let oldest)):
       history.watches[number].runs.append(WatchRecord.Run(start: oldest))
       watch(number, from: oldest)

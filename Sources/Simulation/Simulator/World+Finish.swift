@@ -120,6 +120,7 @@ extension World {
     checkLeases(order)
     if violations.isEmpty {
       disaster?.strike(behind: order.events, last: end.header?.revision ?? 0)
+      if let diskScenario { run(diskScenario) }
     }
   }
 

@@ -76,6 +76,7 @@ final class World {
   var disaster: Disaster?
   var corruption: Corruption?
   var access: AccessScenario?
+  var diskScenario: DiskScenario?
   /// The history has been checked, and revisions do not follow it any more.
   var isHistoryOver = false
   /// Each start of a member has another key for its files, or none.

@@ -1,9 +1,10 @@
 import Base
 public import EtcdAPI
 
-/// Whether watchers saw what happened: every event of their keys (reliable), once (unique), in the
-/// order of revisions (ordered), the events of one revision together (atomic), and across their
-/// connections without a gap (resumable). etcd's watch guarantees.
+/// A checker of etcd's watch guarantees. Watchers receive every event of their keys (reliable),
+/// once (unique), in the order of revisions (ordered), the events of one revision together
+/// (atomic), across connections without a gap (resumable), and all events up to the revision of a
+/// progress notification before it (bookmarkable).
 public enum WatchChecker {
   /// `events`: what happened at each revision. `last`: the revision that every watcher had time to
   /// reach.
@@ -27,6 +28,13 @@ public enum WatchChecker {
     var reached = run.start - 1
     var seen: [Event] = []
     for delivery in run.deliveries {
+      if let progress = delivery.progress {
+        guard progress >= reached else {
+          return "progress goes back from \(reached) to \(progress)"
+        }
+        reached = progress
+        continue
+      }
       for event in delivery.events { seen.append(event) }
       let revisions = delivery.events.map { $0.kv?.modRevision ?? 0 }
       guard revisions == revisions.sorted(), let first = revisions.first, let end = revisions.last

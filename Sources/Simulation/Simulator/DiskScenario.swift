@@ -1,0 +1,63 @@
+import Base
+import EtcdAPI
+import Protobuf
+import Raft
+import StoreServerCore
+
+/// A disk fault in an otherwise healthy cluster, under which the store must meet a time bound.
+enum DiskScenario {
+  /// Every sync of the log takes 1.2 s. A lease that nobody renews ends within its TTL and 10 s.
+  case allSlow
+  /// One disk of three hangs. Within 5 s only that member is unready, and another one leads.
+  case oneHung
+}
+
+extension World {
+  func run(_ scenario: DiskScenario) {
+    switch scenario {
+    case .allSlow: runWithSlowDisks()
+    case .oneHung: runWithHungDisk(of: hosts[random.below(hosts.count)])
+    }
+  }
+
+  private func runWithSlowDisks() {
+    nextLease += 1
+    let (lease, seconds) = (nextLease, Int64(3))
+    call(.leaseGrant(LeaseGrantRequest(ttl: seconds, id: lease)), at: 0)
+    for host in hosts { host.logSyncDelay = .milliseconds(1_200) }
+    write(for: .seconds(seconds + 10))
+    let response = call(.leaseTimeToLive(LeaseTimeToLiveRequest(id: lease)), at: 0)
+    if case .leaseTimeToLive(let left)? = response, left.ttl >= 0 {
+      violations.append("on slow disks, a lease of \(seconds) s still exists 10 s after its TTL")
+    }
+  }
+
+  private func runWithHungDisk(of hung: Host) {
+    setDiskHung(true, of: hung)
+    write(for: .seconds(5))
+    for host in hosts {
+      guard let figures = host.member?.figures else { continue }
+      let isReady = figures.isReady && figures.stall == nil
+      if isReady == (host === hung) || (host === hung && figures.role == .leader) {
+        violations.append(
+          "5 s after the disk of m\(hung.number + 1) hung, m\(host.number + 1) is a "
+            + "\(figures.role) and \(isReady ? "ready" : "not ready")")
+      }
+      if host !== hung { call(.put(PutRequest(key: "disk", value: "hung")), at: host.number) }
+    }
+    setDiskHung(false, of: hung)
+    write(for: .seconds(2))
+    call(.put(PutRequest(key: "disk", value: "back")), at: hung.number)
+  }
+
+  /// Sends five small writes per second, and does not wait for the responses.
+  private func write(for duration: Duration) {
+    let end = queue.now + duration
+    let body = PutRequest(key: "disk", value: "v").encoded
+    while queue.now < end, violations.isEmpty {
+      let connection = openConnection(.nobody, to: random.below(hosts.count))
+      sendItem(.request(nextOrigin(on: connection), .put, nil, body: body), on: connection)
+      runUntil(min(end, queue.now + .milliseconds(200))) { false }
+    }
+  }
+}
