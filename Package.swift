@@ -88,13 +88,19 @@ let table = [
     "StoreCommands", "Store", .shell,
     [
       "Base", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Cryptography", "EventLoop", "Transport",
-      "EtcdAPI", "StoreClient",
+      "EtcdAPI", "StoreClient", "KeelsonReconcilerCore",
     ]),
   Row("Informers", "Store", .pure, ["Base", "EtcdAPI"]),
   Row(
     "KeelsonStore", "Store", .shell,
     ["Base", "Linux", "EventLoop", "EtcdAPI", "StoreClientCore", "StoreClient", "StoreCommands"]),
-  Row("KeelsonReconcilerCore", "Store", .pure, ["Base", "EtcdAPI", "Informers"]),
+  Row(
+    "KeelsonTestStore", "Store", .shell,
+    [
+      "Base", "Linux", "Protobuf", "EventLoop", "EtcdAPI", "KVStore", "StoreClientCore",
+      "StoreClient", "KeelsonStore",
+    ]),
+  Row("KeelsonReconcilerCore", "Store", .pure, ["Base", "JSON", "EtcdAPI", "Informers"]),
   Row(
     "KeelsonReconciler", "Store", .shell,
     [
@@ -384,6 +390,7 @@ let tests: [String: [String]] = [
   "JSONTests": [],
   "KVStoreTests": [],
   "KeelsonReconcilerCoreTests": [],
+  "KeelsonTestStoreTests": ["KeelsonReconciler"],
   "KubeClientCoreTests": [],
   "LinuxTests": [],
   "ManualTests": [],
@@ -485,7 +492,7 @@ let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
   "DeliveryCore", "Delivery", "MesosCore", "Mesos", "StoreCommands", "Manual", "CLICore", "CLI",
-  "ControllerRuntimeCore", "ControllerRuntime", "ACMECore", "ACME",
+  "ControllerRuntimeCore", "ControllerRuntime", "ACMECore", "ACME", "KeelsonTestStore",
 ]
 // These spend their time in lower targets or in the kernel. Less inlining compiles a tenth faster:
 let optimizedForSize = [
@@ -609,7 +616,9 @@ let plugins: [Target] = Set(wanted.flatMap { rows[$0]?.plugins ?? [] }).sorted()
 
 /// The libraries for other packages. SwiftPM allows `unsafeFlags` in a versioned dependency whose
 /// tools version is 6.2 or later.
-let libraries: [Product] = ["KeelsonStore", "KeelsonReconciler"].filter(wanted.contains).map {
+let libraries: [Product] = ["KeelsonStore", "KeelsonReconciler", "KeelsonTestStore"].filter(
+  wanted.contains
+).map {
   .library(name: $0, targets: [$0])
 }
 

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Base
 import KeelsonReconcilerCore
 import Testing
@@ -28,7 +29,7 @@ import Testing
     #expect(simulation.markers == ["a"])
   }
 
-  @Test func `coalesces changes during a run, and drops the outdated output`() {
+  @Test func `coalesces changes during a run, and stores each result with its revision`() {
     simulation.hangingKeys = ["a"]
     for value in ["1", "2", "3", "4"] {
       simulation.desire("a", value)
@@ -37,17 +38,116 @@ import Testing
     simulation.hangingKeys = []
     simulation.run()
     #expect(simulation.log == ["a=1", "a=4"])
-    #expect(leader.core.status.counters.writes == 3)
+    #expect(leader.core.status.counters.writes == 4)
+    #expect(simulation.record("a").revision == simulation.store.pairs["/d/a"]?.modRevision)
   }
 
-  @Test func `guards a write against a change that it has not seen yet`() {
-    simulation.desire("a", "1")
-    simulation.step()
-    simulation.deliversWatchEvents = false
-    simulation.desire("a", "2")
-    simulation.run(seconds: 0.15)
-    #expect(leader.core.status.counters.conflicts == 1)
-    #expect(simulation.actual["a"] == "X")
+  @Test func `makes progress on a key that changes during every run`() {
+    for number in 1...100 {
+      simulation.desire("a", "\(number)")
+      simulation.step()
+    }
+    #expect(simulation.actual["a"].flatMap { Int($0) } ?? 0 > 90)
+  }
+
+  @Test func `records the revision of a value that is written again, without a run`() {
+    simulation.desire("a", "x")
+    let revision = simulation.store.revision
+    simulation.run()
+    #expect(simulation.log == [] && simulation.record("a").revision == revision)
+  }
+
+  @Test func `records the last error of a key until a run succeeds`() {
+    let before = simulation.record("a").revision
+    simulation.failingKeys = ["a"]
+    simulation.desire("a", "z")
+    let revision = simulation.store.revision
+    simulation.run(seconds: 10)
+    let record = simulation.record("a")
+    #expect(
+      (record.revision, record.error, record.errorRevision) == (before, "exit status 1", revision))
+    #expect(simulation.store.revision == revision + 1, "the same error is written once")
+    simulation.failingKeys = []
+    simulation.run(seconds: 31)
+    #expect(simulation.record("a").error == nil && simulation.record("a").revision == revision)
+  }
+
+  @Test func `runs a changed key at once while many failing keys hang`() {
+    simulation.failingKeys = Set((0..<32).map { "h\($0)" })
+    for key in simulation.failingKeys.sorted() { simulation.desire(key, "v") }
+    simulation.run(seconds: 10)
+    simulation.hangingKeys = simulation.failingKeys
+    simulation.run(seconds: 40)
+    simulation.desire("a", "z")
+    simulation.run(seconds: 0.3)
+    #expect(simulation.actual["a"] == "Z")
+  }
+
+  @Test func `gives a new leader's deletion the previous value and output, and a larger token`()
+    throws
+  {
+    let first = try #require(simulation.lastRun)
+    simulation.kill(leader)
+    simulation.desire("a", nil)
+    simulation.desire("b", nil)
+    simulation.start()
+    simulation.run(seconds: 5)
+    let run = try #require(simulation.lastRun)
+    #expect((run.key, run.value, run.previousValue, run.previousOutput) == ("b", nil, "y", "Y"))
+    #expect(run.fencingToken > first.fencingToken && run.revision > first.revision)
+  }
+
+  @Test func `runs a key again when its program asks for that`() {
+    simulation.requeueAfter = .seconds(10)
+    simulation.desire("a", "z")
+    simulation.run(seconds: 5)
+    // Writing the same value must not postpone the next run.
+    simulation.desire("a", "z")
+    simulation.run(seconds: 17)
+    #expect(simulation.log == ["a=z", "a=z", "a=z"])
+  }
+
+  @Test(arguments: [false, true])
+  func `changes actual keys that it did not write only if it adopts them`(adopts: Bool) {
+    simulation.kill(leader)
+    simulation.store.set("/a/undesired", "other")
+    simulation.store.set("/a/desired", "other")
+    simulation.desire("desired", "z")
+    simulation.configuration.adoptsKeys = adopts
+    let successor = simulation.start()
+    simulation.run(seconds: 5)
+    #expect(simulation.actual["undesired"] == (adopts ? nil : "other"))
+    #expect(simulation.actual["desired"] == (adopts ? "Z" : "other"))
+    #expect(successor.core.status.foreignKeys == (adopts ? 0 : 2))
+    simulation.store.set("/a/desired", nil)
+    simulation.run()
+    #expect(simulation.actual["desired"] == "Z")
+  }
+
+  @Test func `deletes a key whose marker an earlier release wrote`() {
+    simulation.kill(leader)
+    simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
+    simulation.store.set("/a/old", "OLD")
+    simulation.start()
+    simulation.run(seconds: 5)
+    #expect(simulation.log.contains("-old") && simulation.actual["old"] == nil)
+  }
+
+  @Test func `with runsOnce runs each key once, and names those that failed`() {
+    simulation.kill(leader)
+    simulation.failingKeys = ["a"]
+    simulation.configuration.runsOnce = true
+    let once = simulation.start()
+    simulation.run(seconds: 10)
+    #expect(simulation.log.sorted() == ["a=x", "b=y"])
+    #expect(once.failure == .notReconciled(keys: ["a"]) && simulation.record("a").error != nil)
+  }
+
+  @Test func `with runsOnce fails if another replica stays the leader`() {
+    simulation.configuration.runsOnce = true
+    let once = simulation.start()
+    simulation.run(seconds: 65)
+    #expect(once.failure == .incomplete("another replica was the leader for 1m3s"))
   }
 
   @Test(arguments: ["z", nil])
@@ -83,12 +183,11 @@ import Testing
     #expect(leader.core.status.counters.failedRuns == 1)
   }
 
-  @Test func `restores actual keys that another client changed, deleted or added`() {
+  @Test func `restores actual keys that another client changed or deleted`() {
     simulation.store.set("/a/a", "other")
     simulation.store.set("/a/b", nil)
-    simulation.store.set("/a/c", "other")
     simulation.run()
-    #expect(simulation.log == ["a=x", "b=y", "-c"])
+    #expect(simulation.log == ["a=x", "b=y"])
     #expect(simulation.actual == ["a": "X", "b": "Y"])
   }
 
@@ -195,6 +294,38 @@ import Testing
   }
 }
 
+@Suite struct `A reconciler in batch mode` {
+  private let simulation: Simulation
+
+  init() throws {
+    simulation = try Simulation()
+    simulation.configuration = PrefixReconciler.Configuration(
+      keys: try ReconcilerKeys(desired: "/d/", actual: "/a/", isBatch: true), identity: "copy",
+      entropy: 1)
+    simulation.start()
+    simulation.run()
+    #expect(simulation.log == ["all={}\n"])
+    simulation.log = []
+  }
+
+  @Test func `runs once for a burst of changes`() {
+    simulation.desire("b", "\"2\"")
+    simulation.step()
+    simulation.desire("a", "1")
+    simulation.run()
+    #expect(simulation.log == [#"all={"a":"1","b":"\"2\""}"# + "\n"])
+    #expect(simulation.record("all").batchKeys == 2)
+  }
+
+  @Test func `is not starved by constant changes`() {
+    for number in 1...200 {
+      simulation.desire("a", "\(number)")
+      simulation.step()
+    }
+    #expect((3...4).contains(simulation.log.count))
+  }
+}
+
 @Suite struct `A reconciler's prefixes` {
   @Test(arguments: [
     ("", "/a/"), ("/d/", ""), ("/d/", "/d/"), ("/d/", "/d/a/"), ("/app", "/a"), ("/d", "/d\u{301}"),
@@ -218,6 +349,8 @@ import Testing
   func converge(seed: UInt64) throws {
     let simulation = try Simulation(seed: seed)
     simulation.configuration.concurrency = 1 + Int(seed % 4)
+    // Other clients create actual keys, too.
+    simulation.configuration.adoptsKeys = seed.isMultiple(of: 2)
     (simulation.delays, simulation.faults) = (Ratio(seed % 3, in: 4), Ratio(1, in: 12))
     simulation.start()
     simulation.start()
@@ -250,7 +383,8 @@ import Testing
     }
     switch simulation.random.below(400) {
     case 0..<80: simulation.desire(key, value)
-    case 80..<88: simulation.store.set(Bytes("/a/" + key), value)
+    case 80..<88 where simulation.configuration.adoptsKeys || simulation.markers.contains(key):
+      simulation.store.set(Bytes("/a/" + key), value)
     case 88..<92: simulation.store.compacted = simulation.store.revision
     case 92: copy.hasStopped = true
     case 93: copy.events.append(.stop)

@@ -15,6 +15,8 @@ final class Simulation {
     var runs: [Bytes: (value: Bytes?, isCancelled: Bool)] = [:]
     /// A paused copy receives no events, and an isolated one no responses.
     var isPaused = false
+    /// Whether the copy has taken no step since a pause, and so may still have runs.
+    var wasPaused = false
     var isIsolated = false
     var hasStopped = false
     var failure: PrefixReconciler.Failure?
@@ -31,6 +33,9 @@ final class Simulation {
   private(set) var now = Instant(nanoseconds: 0)
   /// The started runs, as `key=value` or `-key`.
   var log: [String] = []
+  private(set) var lastRun: PrefixReconciler.Run?
+  /// The delay after which each successful run asks to run again.
+  var requeueAfter: Duration?
   /// The keys for which the program has created something and not yet deleted it.
   private(set) var resources: Set<String> = []
   var failingKeys: Set<String> = []
@@ -55,6 +60,10 @@ final class Simulation {
   var actual: [String: String] { store.values("/a/") }
   var markers: Set<String> { Set(store.values("/reconcilers/%2Fa%2F/keys/").keys) }
 
+  func record(_ key: String) -> ReconcileRecord {
+    ReconcileRecord(store.pairs[Bytes("/reconcilers/%2Fa%2F/keys/" + key)]?.value ?? Bytes())
+  }
+
   func desire(_ key: String, _ value: String?) { store.set(Bytes("/d/" + key), value) }
 
   @discardableResult
@@ -77,6 +86,7 @@ final class Simulation {
     for copy in copies where !copy.isPaused && !copy.hasStopped {
       if deliversWatchEvents, !copy.isIsolated { deliverWatchEvents(to: copy) }
       finishRuns(of: copy)
+      copy.wasPaused = false
       if let due = copy.wakeAt, due <= now {
         (copy.wakeAt, copy.events) = (nil, copy.events + [.tick])
       }
@@ -101,9 +111,10 @@ final class Simulation {
       #expect(copy.runs.count < configuration.concurrency)
       #expect(markers.contains(key), "a run is recorded before it starts")
       #expect(
-        copies.allSatisfy { $0 === copy || $0.isPaused || $0.runs.isEmpty },
+        copies.allSatisfy { $0 === copy || $0.wasPaused || $0.runs.isEmpty },
         "one copy runs programs at a time")
       copy.runs[run.key] = (run.value, false)
+      lastRun = run
       log.append(run.value.map { "\(key)=\($0.text)" } ?? "-\(key)")
       if run.value != nil { resources.insert(key) }
     case .cancel(let key): copy.runs[key]?.isCancelled = true
@@ -142,8 +153,15 @@ final class Simulation {
       guard let pair = event.kv, pair.key.hasPrefix("/a/"), case .txn(let request) = call else {
         continue
       }
-      let desired = before[Bytes("/d/" + pair.key.dropFirst(3).text)]?.value.text.uppercased()
-      #expect((event.type == .delete ? nil : pair.value.text) == desired, "no write is outdated")
+      let key = pair.key.dropFirst(3).text
+      let marker = before[Bytes("/reconcilers/%2Fa%2F/keys/" + key)]
+      #expect(marker != nil, "it changes only its own keys")
+      if event.type == .put, !configuration.keys.isBatch {
+        let revision = record(key).revision
+        let input = store.history.first { $0.kv?.modRevision == revision }?.kv
+        #expect(input?.key.text == "/d/" + key && input?.value.text.uppercased() == pair.value.text)
+        #expect(revision >= ReconcileRecord(marker?.value ?? Bytes()).revision, "never backwards")
+      }
       #expect(before[pair.key]?.value != pair.value, "no write repeats the value")
       let leader = before.values.filter { $0.lease != 0 }.min {
         $0.createRevision < $1.createRevision
@@ -181,13 +199,14 @@ final class Simulation {
       }
       if run.value == nil { resources.remove(key.text) }
       let output = Bytes(run.value?.text.uppercased() ?? "")
-      copy.events.append(.finished(key: key, .succeeded(output: output)))
+      copy.events.append(
+        .finished(key: key, .succeeded(output: output, requeueAfter: requeueAfter)))
     }
   }
 
   /// Pauses a copy together with its programs, which fail when it resumes.
   func pause(_ copy: Copy) {
-    copy.isPaused = true
+    (copy.isPaused, copy.wasPaused) = (true, true)
     for key in copy.runs.keys { copy.runs[key]?.isCancelled = true }
   }
 }

@@ -6,7 +6,7 @@ let keelson = "https://example.com/keelson.git"
 
 let package = Package(
   name: "files",
-  dependencies: [.package(url: keelson, from: "0.1.9")],
+  dependencies: [.package(url: keelson, branch: "main")],
   targets: [
     .executableTarget(
       name: "files", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")]),

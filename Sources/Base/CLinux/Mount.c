@@ -63,9 +63,9 @@ void clinux_spread_folders(const char *path) {
   close(folder);
 }
 
-int clinux_memory_file(const char *name) {
+int clinux_memory_file(const char *name, int is_executable) {
   // MFD_EXEC came with Linux 6.3, before which every such file is executable.
-  const unsigned executable = 0x10, flags = MFD_CLOEXEC | MFD_ALLOW_SEALING;
+  const unsigned executable = is_executable ? 0x10 : 0, flags = MFD_CLOEXEC | MFD_ALLOW_SEALING;
   int fd = memfd_create(name, flags | executable);
   if (fd < 0 && errno == EINVAL) fd = memfd_create(name, flags);
   return fd < 0 ? -errno : fd;

@@ -32,10 +32,15 @@ extension Files {
 
   /// Makes an executable file in memory that nobody can change any more, memfd_create(2).
   public static func seal(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
-    let file = FileDescriptor(owning: try check(unsafe clinux_memory_file(name)))
+    let file = FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 1)))
     try file.write(contents)
     _ = try check(clinux_seal(file.rawValue))
     return file
+  }
+
+  /// Creates an empty file in memory, memfd_create(2).
+  public static func inMemory(named name: String) throws(Errno) -> FileDescriptor {
+    FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 0)))
   }
 
   /// How a path is kept within a folder, by the `RESOLVE_` flags of openat2(2).

@@ -7,12 +7,10 @@ import Linux
 /// The program of `keelson reconcile`.
 struct Program {
   private var specification: ProcessSpecification
-  private let environment = Machine.environment.filter {
-    !$0.hasPrefix(bytes: "RECONCILE_KEY=") && !$0.hasPrefix(bytes: "RECONCILE_EVENT=")
-  }
+  private let gracePeriod: Duration
 
   /// Looks up the executable, so that a wrong name fails at the start and not for each key.
-  init(_ words: [String]) throws(Store.Failure) {
+  init(_ words: [String], _ options: ReconcilerOptions) throws(Store.Failure) {
     guard let name = words.first else {
       throw Store.Failure(.invalidOptions, "no program specified: add -- PROGRAM after the flags")
     }
@@ -26,18 +24,21 @@ struct Program {
     specification = ProcessSpecification(path, Array(words.dropFirst()))
     specification.newSession = true
     specification.deathSignal = .kill
+    specification.environment = Machine.environment.filter { variable in
+      !RunContext.variables.contains { variable.hasPrefix(bytes: $0 + "=") }
+    }
+    gracePeriod = options.gracePeriod
+    // A run needs up to seven descriptors, and the usual soft limit is 1024.
+    if options.concurrency > 100 { try? Machine.raiseOpenFilesLimit() }
   }
 
   func runner(on loop: EventLoop) -> Runner {
-    { run, completion in
-      var specification = specification
-      specification.environment =
-        environment + [
-          "RECONCILE_KEY=" + run.key.text,
-          "RECONCILE_EVENT=" + (run.value == nil ? "delete" : "put"),
-        ]
+    let sessions = ProgramSessions()
+    return { run, completion in
       do throws(Errno) {
-        return try ProgramRun(specification, input: run.value, loop: loop, completion).cancel
+        return try ProgramRun(
+          specification, run, gracePeriod: gracePeriod, sessions: sessions, loop: loop, completion
+        ).cancel
       } catch {
         completion(.failed(reason: "cannot run \(specification.path): \(error)"))
         return {}

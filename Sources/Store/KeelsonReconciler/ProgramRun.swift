@@ -10,6 +10,12 @@ import Linux
 final class ProgramRun {
   private let loop: EventLoop
   private let process: Process
+  private let gracePeriod: Duration
+  private let sessions: ProgramSessions
+  private var context: RunContext?
+  private let errors: ErrorOutput
+  /// The reader of the standard error. It stays open for background processes of the program.
+  private var errorReader: ReadSource?
   private var completion: ((PrefixReconciler.RunResult) -> Void)?
   private var watcher: ProcessWatcher?
   private var writer: InputWriter?
@@ -21,21 +27,31 @@ final class ProgramRun {
   private var failure: String?
   private var killTimer: LoopTimer?
 
-  /// Starts the program. Without `input` the run is a deletion, whose output is discarded.
+  /// Starts the program. The output of a deletion is discarded.
   init(
-    _ specification: ProcessSpecification, input: Bytes?, loop: EventLoop,
+    _ specification: ProcessSpecification, _ run: PrefixReconciler.Run, gracePeriod: Duration,
+    sessions: ProgramSessions, loop: EventLoop,
     _ completion: @escaping (PrefixReconciler.RunResult) -> Void
   ) throws(Errno) {
-    self.loop = loop
+    (self.loop, self.gracePeriod, self.sessions) = (loop, gracePeriod, sessions)
     self.completion = completion
+    errors = ErrorOutput(key: run.key)
+    let (input, context) = (run.value, try RunContext(run))
+    self.context = context
     let standardInput = try Pipe()
     let standardOutput = try Pipe()
+    let standardError = try Pipe()
     var specification = specification
+    specification.environment? += context.environment
     specification.descriptors = [
-      standardInput.reader.rawValue, standardOutput.writer.rawValue, StandardStream.error.rawValue,
+      standardInput.reader.rawValue, standardOutput.writer.rawValue, standardError.writer.rawValue,
     ]
     process = try Process.spawn(specification)
     do throws(Errno) {
+      try sessions.add(process.pid)
+      errorReader = try ReadSource(standardError.takeReader(), loop: loop) { [errors] in
+        errors.receive((try? $0.get()) ?? Bytes())
+      }
       watcher = try ProcessWatcher(pid: process.pid, loop: loop) {
         self.hasExited = true
         self.completeIfDone()
@@ -45,22 +61,23 @@ final class ProgramRun {
       }
       writer = try InputWriter(standardInput.takeWriter(), input ?? Bytes(), loop: loop)
     } catch {
-      signalGroup(.kill)
+      ProgramSessions.kill(process.pid)
       _ = release()
       throw error
     }
   }
 
-  /// Sends SIGTERM to the process group, and SIGKILL after the grace period.
+  /// Sends SIGTERM to the process group, and SIGKILL to the session after the grace period.
   func cancel() { abort("cancelled") }
 
   private func abort(_ reason: String) {
     guard completion != nil, failure == nil else { return }
     failure = reason
-    signalGroup(.terminate)
-    killTimer = loop.schedule(after: PrefixReconciler.cancellationGrace) { [self] in
-      signalGroup(.kill)
-      // A process that has left the group may still hold the pipe.
+    // This fails only if no process of the group is left.
+    try? Process.signalGroup(process.pid, .terminate)
+    killTimer = loop.schedule(after: gracePeriod) { [self] in
+      ProgramSessions.kill(process.pid)
+      // A process that has left the session may still hold the pipe.
       reader.take()?.cancel()
       completeIfDone()
     }
@@ -82,13 +99,16 @@ final class ProgramRun {
   }
 
   private func completeIfDone() {
-    guard hasExited, reader == nil, let completion = completion.take() else { return }
-    if failure != nil { signalGroup(.kill) }
+    guard hasExited, reader == nil, let completion = completion.take(), let context = context.take()
+    else { return }
+    if failure != nil { ProgramSessions.kill(process.pid) }
     let exit = release()
     if let failure { return completion(.failed(reason: failure)) }
+    if exit != .exited(code: 0) { errorReader?.readAvailable() }
+    let cause = errors.lastLine.map { ": " + $0.prefix(512).text } ?? ""
     switch exit {
-    case .exited(code: 0): completion(.succeeded(output: output.take()))
-    case .exited(let code): completion(.failed(reason: "exit status \(code)"))
+    case .exited(code: 0): completion(context.result(output: output.take()))
+    case .exited(let code): completion(.failed(reason: "exit status \(code)" + cause))
     case .killed(let signal): completion(.failed(reason: "killed by signal \(signal.number)"))
     case nil: completion(.failed(reason: "the exit status is unknown: SIGCHLD is ignored"))
     }
@@ -100,12 +120,8 @@ final class ProgramRun {
     watcher.take()?.cancel()
     reader.take()?.cancel()
     writer.take()?.close()
+    sessions.remove(process.pid)
     return try? process.wait()
-  }
-
-  private func signalGroup(_ signal: Signal) {
-    // This fails only if no process of the group is left.
-    try? Process.signalGroup(process.pid, signal)
   }
 }
 

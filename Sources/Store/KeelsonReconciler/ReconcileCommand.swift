@@ -13,8 +13,8 @@ package enum ReconcileCommand {
 
   /// Runs `keelson reconcile` and returns its exit code.
   package static func runProgram(_ arguments: [String]) -> Int32 {
-    run(programFlags, arguments) { (operands, loop) throws(Store.Failure) in
-      try Program(operands).runner(on: loop)
+    run(programFlags, arguments) { (operands, options, loop) throws(Store.Failure) in
+      try Program(operands, options).runner(on: loop)
     }
   }
 
@@ -28,7 +28,8 @@ package enum ReconcileCommand {
     flags.declare(
       "actual", .text,
       help: "prefix of the output keys, which store the program's output for each input key "
-        + "(--desired); output keys without a matching input key are deleted")
+        + "(--desired); an output key is deleted after its input key")
+    declareModes(&flags, defaults)
     flags.declare(
       "concurrency", .integer, default: "\(defaults.concurrency)",
       help: "maximum number of keys to reconcile concurrently")
@@ -36,9 +37,12 @@ package enum ReconcileCommand {
       "timeout", .duration, default: defaults.timeout.goText,
       help: "timeout for one run of the program")
     flags.declare(
+      "grace-period", .duration, default: defaults.gracePeriod.goText,
+      help: "time between SIGTERM and SIGKILL when a run is cancelled")
+    flags.declare(
       "lease-duration", .duration, default: defaults.leaseDuration.goText,
       help: "leader election lease duration; a standby replica takes over this long after the "
-        + "leader crashes")
+        + "leader crashes; the default rises to twice the grace period")
     flags.declare(
       "resync", .duration,
       help: "interval at which unchanged keys are reconciled again (default: never)")
@@ -49,11 +53,30 @@ package enum ReconcileCommand {
     return flags
   }
 
+  private static func declareModes(_ flags: inout FlagSet, _ defaults: ReconcilerOptions) {
+    flags.declare(
+      "adopt", .boolean,
+      help: "also overwrite and delete output keys that this reconciler did not write")
+    flags.declare(
+      "batch", .boolean,
+      help: "run the program once for all input keys, which it receives as a JSON object")
+    flags.declare(
+      "debounce", .duration, default: defaults.debounce.goText,
+      help: "with --batch, wait until the input keys have not changed for this long")
+    flags.declare(
+      "every-host", .boolean,
+      help: "run the program on every host, and write its output under ACTUAL/HOST/")
+    flags.declare(
+      "host-name", .text, help: "with --every-host, the name of this host (default: its hostname)")
+    flags.declare(
+      "once", .boolean, help: "run each key once and exit, with status 1 if any key failed")
+  }
+
   /// Runs a reconciler until SIGTERM or SIGINT. Returns 0 then, 2 for invalid arguments, and 1 for
   /// other errors.
   static func run(
     _ flags: FlagSet, _ arguments: [String],
-    makeRunner: (_ operands: [String], EventLoop) throws(Store.Failure) -> Runner
+    makeRunner: (_ operands: [String], ReconcilerOptions, EventLoop) throws(Store.Failure) -> Runner
   ) -> Int32 {
     let own = arguments.prefix { $0 != "--" }
     if own.contains("--help") || own.contains("-h") {
@@ -69,8 +92,8 @@ package enum ReconcileCommand {
         let advice = flags.operands.isEmpty ? "" : ": the program must follow --"
         throw Store.Failure(.invalidOptions, "unexpected argument \(values.operands[0])" + advice)
       }
-      let loop = try EventLoop()
-      try serve(values, loop: loop, runner: try makeRunner(values.operands, loop))
+      let (loop, options) = (try EventLoop(), try options(values))
+      try serve(values, options, loop: loop, runner: try makeRunner(values.operands, options, loop))
       return 0
     } catch {
       let message = (error as? CommandFailure)?.text ?? "Error: \(error)\n"
@@ -82,9 +105,9 @@ package enum ReconcileCommand {
     }
   }
 
-  private static func serve(_ values: FlagValues, loop: EventLoop, runner: @escaping Runner) throws
-  {
-    let options = options(values)
+  private static func serve(
+    _ values: FlagValues, _ options: ReconcilerOptions, loop: EventLoop, runner: @escaping Runner
+  ) throws {
     // Usage errors are reported before the search for a store, which may take a second.
     _ = try options.configuration()
     let store = try values.connection()
@@ -106,11 +129,27 @@ package enum ReconcileCommand {
     if let failure { throw failure }
   }
 
-  private static func options(_ values: FlagValues) -> ReconcilerOptions {
+  private static func options(_ values: FlagValues) throws -> ReconcilerOptions {
+    for (flag, mode) in [("debounce", "batch"), ("host-name", "every-host")]
+    where values.isGiven(flag) && !values.boolean(mode) {
+      throw Store.Failure(.invalidOptions, "--\(flag) requires --\(mode)")
+    }
     var options = ReconcilerOptions(desired: values.text("desired"), actual: values.text("actual"))
     options.concurrency = Int(values.integer("concurrency"))
     options.timeout = values.duration("timeout")
+    options.gracePeriod = values.duration("grace-period")
     options.leaseDuration = values.duration("lease-duration")
+    if !values.isGiven("lease-duration") {
+      let seconds = (options.gracePeriod.milliseconds + 499) / 500
+      options.leaseDuration = max(options.leaseDuration, .seconds(seconds))
+    }
+    options.adoptsKeys = values.boolean("adopt")
+    options.isBatch = values.boolean("batch")
+    options.debounce = values.duration("debounce")
+    options.runsOnce = values.boolean("once")
+    if values.boolean("every-host") {
+      options.hostName = try values.givenText("host-name") ?? Machine.hostName()
+    }
     options.resync = values.duration("resync") == .zero ? nil : values.duration("resync")
     options.metricsAddress = values.givenText("metrics-address")
     options.fallsBackToFreePort = !values.isGiven("metrics-address")

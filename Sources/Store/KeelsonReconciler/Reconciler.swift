@@ -1,8 +1,4 @@
-import Base
-import EventLoop
-import KeelsonReconcilerCore
 @_exported public import KeelsonStore
-import Linux
 
 /// The logic of a reconciler: it turns the desired value of a key into its actual value.
 ///
@@ -11,8 +7,8 @@ import Linux
 ///
 /// Both methods must be idempotent, because a key is run again after a failure and by each new
 /// leader. Different keys run concurrently, but one key never does. The task is cancelled at the
-/// timeout and when leadership ends; it should then return within a second.
-public protocol Reconciler: Sendable {
+/// timeout and when leadership ends; it should then return within the grace period.
+public protocol Reconciler: ContextReconciler {
   /// Applies a desired value and returns the actual value, of at most 1 MiB. `key` does not
   /// include the prefix. If this throws, the actual value stays and the key is retried.
   func reconcile(key: String, desired: [UInt8]) async throws -> [UInt8]
@@ -22,69 +18,39 @@ public protocol Reconciler: Sendable {
   func delete(key: String) async throws
 }
 
+/// A `Reconciler` whose methods also get the context of the run.
+public protocol ContextReconciler: Sendable {
+  func reconcile(key: String, desired: [UInt8], context: inout ReconcileContext) async throws
+    -> [UInt8]
+
+  func delete(key: String, context: ReconcileContext) async throws
+}
+
 extension Reconciler {
-  /// Runs the reconciler as a command with the flags of `keelson reconcile`, until SIGTERM or
-  /// SIGINT. Call it from a synchronous `main` before other threads start: they would take the
-  /// signal, and the next leader would have to wait for the lease to expire.
-  public func runAsCommand() -> Never {
-    let flags = ReconcileCommand.flags(CommandLine.arguments.first ?? "reconciler")
-    let arguments = Array(CommandLine.arguments.dropFirst())
-    Machine.exit(ReconcileCommand.run(flags, arguments) { _, loop in taskRunner(on: loop) })
+  public func reconcile(key: String, desired: [UInt8], context: inout ReconcileContext) async throws
+    -> [UInt8]
+  {
+    try await reconcile(key: key, desired: desired)
   }
 
-  /// Runs the reconciler within a larger program, until the task is cancelled. It then cancels the
-  /// keys in progress, gives up leadership and returns.
-  ///
-  /// It throws if the options are invalid or the store denies access, and retries other errors.
-  public func run(_ options: ReconcilerOptions, on store: Store) async throws(Store.Failure) {
-    defer { withExtendedLifetime(store) {} }
-    let (client, loop) = (store.client, store.loop)
-    let process = LoopBound<ReconcilerProcess?>(on: loop) { nil }
-    let isCancelled = LoopBound(on: loop) { false }
-    let failure: Store.Failure? = await withTaskCancellationHandler {
-      await withCheckedContinuation { continuation in
-        loop.submit { [self] in
-          guard !isCancelled.value else { return continuation.resume(returning: nil) }
-          do throws(Store.Failure) {
-            process.value = try ReconcilerProcess(
-              options, client: client, loop: loop, runner: taskRunner(on: loop)
-            ) { continuation.resume(returning: $0) }
-          } catch {
-            continuation.resume(returning: error)
-          }
-        }
-      }
-    } onCancel: {
-      loop.submit {
-        isCancelled.value = true
-        process.value?.stop()
-      }
-    }
-    if let failure { throw failure }
+  public func delete(key: String, context: ReconcileContext) async throws {
+    try await delete(key: key)
   }
+}
 
-  /// Runs each key in a task on the global executor, so that slow code cannot delay the lease's
-  /// renewal on the event loop.
-  private func taskRunner(on loop: EventLoop) -> Runner {
-    { run, completion in
-      let completion = LoopBound(completion, on: loop)
-      let task = Task.detached {
-        let result = await result(of: run)
-        loop.submit { completion.value(result) }
-      }
-      return { task.cancel() }
-    }
-  }
+/// The circumstances of one run.
+public struct ReconcileContext: Sendable {
+  /// The revision of the desired value, or for a deletion one at which the key did not exist.
+  public var revision: Int64 = 0
+  /// A number that is larger for each later leader. Another system can use it to reject a request
+  /// of a former leader.
+  public var fencingToken: Int64 = 0
+  /// The desired value of the last successful run.
+  public var previousValue: [UInt8]?
+  /// The current actual value.
+  public var previousOutput: [UInt8]?
+  /// Set this to run the key again after a delay, even if it does not change.
+  public var requeueAfter: Duration?
 
-  private func result(of run: PrefixReconciler.Run) async -> PrefixReconciler.RunResult {
-    do {
-      guard let value = run.value else {
-        try await delete(key: run.key.text)
-        return .succeeded(output: Bytes())
-      }
-      return .succeeded(output: Bytes(try await reconcile(key: run.key.text, desired: value.array)))
-    } catch {
-      return .failed(reason: "\(error)")
-    }
-  }
+  public init() {}
 }

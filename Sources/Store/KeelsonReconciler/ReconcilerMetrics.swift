@@ -34,6 +34,9 @@ struct ReconcilerMetrics {
     gauge("skipped_keys", "Keys that are skipped because their names are invalid.") {
       $0.skippedKeys
     }
+    gauge("foreign_keys", "Keys under the --actual prefix that this reconciler did not write.") {
+      $0.foreignKeys
+    }
     let runs = "Completed reconcile runs, by result."
     counter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
     counter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }

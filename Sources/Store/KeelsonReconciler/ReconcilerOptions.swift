@@ -7,8 +7,22 @@ import Linux
 public struct ReconcilerOptions: Sendable {
   /// The prefix of the desired keys.
   public var desired: String
-  /// The prefix of the actual keys. The reconciler deletes every key under it that is not desired.
+  /// The prefix of the actual keys.
   public var actual: String
+  /// Whether the reconciler may overwrite and delete actual keys that it did not write.
+  public var adoptsKeys = false
+  /// Whether one run gets all desired keys as a JSON object, under the key `all`.
+  public var isBatch = false
+  /// With `isBatch`, how long the desired keys must be unchanged before a run.
+  public var debounce = Duration.milliseconds(250)
+  /// If set, each host with another name runs every key, and writes under `actual` + name + "/".
+  public var hostName: String?
+  /// Whether the reconciler ends after it has run each key once.
+  public var runsOnce = false
+  /// The time that a cancelled run has to end, at most half of `leaseDuration`.
+  public var gracePeriod = Duration.seconds(1)
+  /// The receiver of the reconciler's log, or nil for standard error. It must not block.
+  public var logHandler: (@Sendable (LogEntry) -> Void)?
   /// The maximum number of keys in progress, from 1 to 256.
   public var concurrency = 8
   /// The time after which the run of one key is cancelled and counts as failed.
@@ -19,6 +33,15 @@ public struct ReconcilerOptions: Sendable {
   public var resync: Duration?
   /// The IP address and port of `/metrics`, `/healthz` and `/readyz`, or nil to open no port.
   public var metricsAddress: String?
+
+  /// One message of a reconciler's log.
+  public struct LogEntry: Sendable {
+    public enum Level: Sendable { case info, warning }
+
+    public let level: Level
+    public let message: String
+    public let fields: [(name: String, value: String)]
+  }
 
   /// Whether a free port replaces the port of `metricsAddress` if that is in use.
   var fallsBackToFreePort = false
@@ -35,7 +58,7 @@ public struct ReconcilerOptions: Sendable {
     }
     let keys: ReconcilerKeys
     do {
-      keys = try ReconcilerKeys(desired: desired, actual: actual)
+      keys = try ReconcilerKeys(desired: desired, actual: actual, isBatch: isBatch, host: hostName)
     } catch {
       throw Store.Failure(.invalidOptions, error.description)
     }
@@ -45,6 +68,14 @@ public struct ReconcilerOptions: Sendable {
       (.seconds(3)...(.seconds(3600))).contains(leaseDuration),
       "the lease duration must be from 3s to 1h")
     try require(resync ?? .seconds(1) >= .seconds(1), "the resync interval must be at least 1s")
+    let lease = Duration.seconds(leaseDuration.components.seconds)
+    try require(
+      (.zero...lease / 2).contains(gracePeriod),
+      "the grace period must be at most half of the lease duration, and not negative")
+    try require((.zero...(.seconds(3600))).contains(debounce), "the debounce must be from 0s to 1h")
+    try require(
+      actual.hasSuffix(bytes: "/") || !(adoptsKeys || hostName != nil),
+      "with --adopt or --every-host, the actual prefix must end with a slash")
     var configuration = PrefixReconciler.Configuration(
       keys: keys, identity: "\((try? Machine.hostName()) ?? "unknown")_\(Machine.processID)",
       entropy: Machine.randomWord())
@@ -52,6 +83,10 @@ public struct ReconcilerOptions: Sendable {
     configuration.timeout = timeout
     configuration.leaseSeconds = leaseDuration.components.seconds
     configuration.resync = resync
+    configuration.adoptsKeys = adoptsKeys
+    configuration.debounce = debounce
+    configuration.runsOnce = runsOnce
+    configuration.gracePeriod = gracePeriod
     return configuration
   }
 }

@@ -15,7 +15,7 @@ typealias Runner = (
 
 /// The shell of `PrefixReconciler`. It must be used on the event loop's thread.
 final class ReconcilerProcess {
-  private let logger = Logger("reconcile")
+  private let logger: Logger
   private let host: CoreHost<PrefixReconciler>
   private let caller: StoreCaller
   private let runner: Runner
@@ -31,6 +31,7 @@ final class ReconcilerProcess {
   ) throws(Store.Failure) {
     let host = CoreHost(PrefixReconciler(try options.configuration()), on: loop)
     self.host = host
+    logger = options.logHandler.map(Self.logger) ?? Logger("reconcile")
     self.runner = runner
     self.onStopped = onStopped
     metrics = ReconcilerMetrics(host: LoopBound(host, on: loop))
@@ -44,6 +45,14 @@ final class ReconcilerProcess {
         "metrics": port?.address.description ?? "none", "pid": Machine.processID,
       ])
     host.take(.tick)
+  }
+
+  private static func logger(_ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void)
+    -> Logger
+  {
+    Logger("reconcile") { level, message, fields in
+      handler(.init(level: level > .info ? .warning : .info, message: message, fields: fields))
+    }
   }
 
   func stop() { host.take(.stop) }
@@ -114,12 +123,20 @@ extension Store.Failure {
         "the --actual prefix overlaps that of another reconciler, so one would delete the "
           + "other's keys: choose a different prefix, or stop that reconciler and delete its "
           + "state under the prefix \(state.text)")
-    case .boundToOtherPrefix(let desired, let key):
+    case .boundToOtherPrefix(let binding, let key):
+      let words = binding.array.split(separator: 0).map { Bytes(Array($0)) }
+      let flags = words.prefix(1).map { GoText.quoted($0) } + words.dropFirst().map(\.text)
       self.init(
         .invalidOptions,
-        "this --actual prefix is already used with --desired \(GoText.quoted(desired)): to "
-          + "use a different --desired prefix, stop all replicas of the reconciler and delete "
+        "this --actual prefix is already used with --desired \(flags.joined(separator: " ")): to "
+          + "change the prefix or the mode, stop all replicas of the reconciler and delete "
           + "the key \(key.text)")
+    case .notReconciled(let keys):
+      let names = keys.prefix(20).map { GoText.quoted($0.prefix(200)) }
+      let rest = keys.count > names.count ? ["and \(keys.count - names.count) more"] : []
+      self.init(.rejected, "not reconciled: \((names + rest).joined(separator: ", "))")
+    case .incomplete(let reason):
+      self.init(.unavailable, "the reconciler did not run all keys: \(reason)")
     }
   }
 }

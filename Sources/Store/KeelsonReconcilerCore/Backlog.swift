@@ -1,7 +1,6 @@
 import Base
 
-/// The unchanged keys that a new leader still has to run. They run only while the work queue is
-/// empty, so that a failover does not delay changes.
+/// A queue of distinct keys that wait behind the changed ones.
 struct Backlog {
   private var order = Deque<Bytes>()
   private var members: Set<Bytes> = []
@@ -12,7 +11,9 @@ struct Backlog {
     if members.insert(key).inserted { order.append(key) }
   }
 
-  mutating func remove(_ key: Bytes) { members.remove(key) }
+  /// Returns whether the key was waiting.
+  @discardableResult
+  mutating func remove(_ key: Bytes) -> Bool { members.remove(key) != nil }
 
   mutating func popFirst() -> Bytes? {
     while let key = order.popFirst() {

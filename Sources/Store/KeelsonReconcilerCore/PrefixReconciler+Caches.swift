@@ -87,15 +87,18 @@ extension PrefixReconciler {
     }
     guard term == .active else { return }
     switch source {
-    case .desired: queue.add(key)
+    case .desired: if configuration.keys.isBatch { debounceBatch() } else { desiredChanged(key) }
     case .actual:
       let written = ownWrites.removeValue(forKey: key)
-      if written == nil || written != change.entry?.value { queue.add(key) }
+      guard written == nil || written != change.entry?.value else { return }
+      convergedKeys[key] = nil
+      queue.add(key)
     case .markers:
-      // Each deletion attempt rewrites the marker, which must not bypass the backoff.
-      let isDesired = entry(key, in: .desired) != nil
-      let isLeftOver = !change.existed && !isDesired && entry(key, in: .actual) == nil
-      if change.entry == nil ? isDesired : isLeftOver { queue.add(key) }
+      // Each attempt may rewrite the marker, which must not bypass the backoff.
+      let isDesired = desiredEntry(key) != nil
+      let isUnexpected = !change.existed && (!isDesired || foreignKeys.contains(key))
+      if change.entry == nil { convergedKeys[key] = nil }
+      if change.entry == nil ? isDesired : isUnexpected { queue.add(key) }
     case .candidates: break
     }
   }
@@ -116,11 +119,19 @@ extension PrefixReconciler {
     guard term == .listing, Source.ofLeader.allSatisfy({ caches[$0]?.informer.isListed == true })
     else { return }
     term = .active
-    let keys = Set(Source.ofLeader.compactMap { caches[$0]?.entries.keys }.joined())
-    for key in keys.sorted() where ReconcilerKeys.isSupported(key) {
-      if let desired = entry(key, in: .desired), let actual = entry(key, in: .actual),
-        desired.modRevision < actual.modRevision
-      {
+    let isBatch = configuration.keys.isBatch
+    if isBatch { readBatch() }
+    let sources = isBatch ? [.actual, .markers] : Source.ofLeader
+    let keys = Set(sources.compactMap { caches[$0]?.entries.keys }.joined())
+      .union(isBatch ? [ReconcilerKeys.batchKey] : []).filter(ReconcilerKeys.isSupported)
+    if configuration.runsOnce, singlePass.remaining == nil { singlePass.remaining = keys }
+    for key in keys.sorted() {
+      let record = ReconcileRecord(entry(key, in: .markers)?.value ?? Bytes())
+      let desired = desiredEntry(key)?.modRevision
+      if record.error != nil { failingKeys[key] = record.errorRevision }
+      // The markers of earlier releases have no revision.
+      let observed = record.revision > 0 ? record.revision : entry(key, in: .actual)?.modRevision
+      if let desired, let observed, desired <= observed, record.error == nil {
         backlog.append(key)
       } else {
         queue.add(key)

@@ -26,7 +26,7 @@ extension PrefixReconciler {
     guard isOverlapChecked else { return send(.txn(keys.overlapQuery), for: .overlapQuery) }
     let bind = TxnRequest(
       compare: [Compare(target: .create, key: keys.binding, targetUnion: .createRevision(0))],
-      success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.desired)))],
+      success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.bindingValue)))],
       failure: [RequestOp(request: .range(RangeRequest(key: keys.binding)))])
     var request = election.campaign(identity: configuration.identity, lease: id)
     request.success.append(RequestOp(request: .txn(bind)))
@@ -76,7 +76,7 @@ extension PrefixReconciler {
   /// The store counts the TTL from a time after `sentAt`, so runs that are cancelled at the
   /// deadline end before the lease can expire.
   private mutating func extendDeadline(from sentAt: Instant) {
-    leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - Self.cancellationGrace)
+    leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - configuration.gracePeriod)
   }
 
   mutating func campaigned(_ result: StoreResult, lease id: Int64) {
@@ -89,7 +89,7 @@ extension PrefixReconciler {
     }
     // With a mistyped desired prefix, every key would look deleted.
     if case .txn(let bind)? = response.responses.last?.response, let bound = bind.firstValue,
-      bound.value != configuration.keys.desired
+      bound.value != configuration.keys.bindingValue
     {
       return stop(error: .boundToOtherPrefix(desired: bound.value, key: bound.key))
     }
@@ -119,8 +119,14 @@ extension PrefixReconciler {
       return withdraw(because: "this replica's leader election key was deleted")
     }
     guard isLeaseFresh else { return stepDown(because: "the lease was not renewed in time") }
-    guard term == .standby, candidates.entries.values.allSatisfy({ $0.createRevision >= created })
-    else { return }
+    guard term == .standby else { return }
+    if let leader = candidates.entries.values.min(by: { $0.createRevision < $1.createRevision }),
+      leader.createRevision < created
+    {
+      guard leader.value != reportedLeader else { return }
+      reportedLeader = leader.value
+      return emit(.note(Note(text: "standing by", fields: [["leader", leader.value.text]])))
+    }
     emit(.note(Note(text: "became leader")))
     term = .listing
     for source in Source.ofLeader { startCache(source) }
@@ -133,10 +139,9 @@ extension PrefixReconciler {
     for source in Source.ofLeader { dropCache(source) }
     abandonJobs()
     queue.removeAll()
-    backlog = Backlog()
-    ownWrites = [:]
-    failingKeys = []
-    skippedKeys = []
+    (backlog, retries, batch) = (Backlog(), Backlog(), Batch())
+    (ownWrites, convergedKeys, failingKeys) = ([:], [:], [:])
+    (skippedKeys, foreignKeys) = ([], [])
   }
 }
 

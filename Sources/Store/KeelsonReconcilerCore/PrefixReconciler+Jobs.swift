@@ -6,9 +6,9 @@ import Informers
 ///
 ///     queued --> marking --> running --> writing --> done
 ///
-/// The marker is written before the first run, so that a later leader knows of a key whose run
-/// never reported. Before a deletion it is written again, which checks with the store that the key
-/// is still not desired.
+/// The marker is written before the first run. It shows that the actual key belongs to this
+/// reconciler, and tells a later leader of a key whose run never reported. Before a deletion it is
+/// written again, which checks with the store that the key is still not desired.
 extension PrefixReconciler {
   struct Job {
     enum Phase: Equatable {
@@ -17,58 +17,127 @@ extension PrefixReconciler {
       case timedOut
       /// Leadership was lost. The job only keeps the key from running twice.
       case abandoned
-      case writing
+      /// The job ends with this outcome once the store has the result.
+      case writing(WorkQueue<Bytes>.Outcome)
     }
 
     /// The desired value, or nil for a deletion.
     let desired: PrefixCache.Entry?
+    let batchKeys: Int?
+    let isRetry: Bool
+    /// The marker's value and revision, which is 0 if there is no marker.
+    let record: ReconcileRecord
+    var markerRevision: Int64
     var phase = Phase.marking
-    /// The revision at which this job wrote the marker.
-    var markerRevision: Int64 = 0
     /// The writes of this job that the caches must reflect before the key runs again.
     var needs: [WorkQueue<Bytes>.Need] = []
+
+    var desiredRevision: Int64 { desired?.modRevision ?? 0 }
 
     var deadline: Instant? {
       if case .running(let deadline) = phase { deadline } else { nil }
     }
   }
 
+  /// The most bytes of an output and a desired value in one transaction.
+  private static let recordedBytesMax = outputBytesMax + (256 << 10)
+  private static let errorBytesMax = 1024
+
+  // MARK: - Starting
+
+  /// Starts changed keys first. Retries get at most half of the slots, so that keys whose program
+  /// hangs do not delay the others, and at least one, so that constant changes do not delay them.
   mutating func startJobs() {
     queue.runTimers(now)
     while term == .active, jobs.count < configuration.concurrency {
-      if queue.depth == 0, let key = backlog.popFirst() {
+      let retrying = jobs.values.count(where: \.isRetry)
+      let slots = configuration.concurrency / 2
+      let mayRetry = queue.depth == 0 ? retrying < max(1, slots) : retrying < min(1, slots)
+      if mayRetry, let key = retries.popFirst() {
+        startJob(key, isRetry: true)
+      } else if let key = queue.take() {
+        backlog.remove(key)
+        if failingKeys[key] == desiredEntry(key)?.modRevision ?? 0, !configuration.runsOnce {
+          retries.append(key)
+        } else {
+          startJob(key, isRetry: false)
+        }
+      } else if let key = backlog.popFirst() {
         queue.add(key)
-        continue
+      } else {
+        return
       }
-      guard let key = queue.take() else { return }
-      backlog.remove(key)
-      startJob(key)
     }
   }
 
-  private mutating func startJob(_ key: Bytes) {
+  mutating func desiredChanged(_ key: Bytes) {
+    if retries.remove(key) { queue.finish(key, .failed, needs: [], now: now, random: &random) }
+    queue.add(key)
+  }
+
+  private mutating func startJob(_ key: Bytes, isRetry: Bool) {
     guard jobs[key] == nil else {
       return queue.finish(key, .failed, needs: [], now: now, random: &random)
     }
-    let desired = entry(key, in: .desired)
-    let isMarked = entry(key, in: .markers) != nil
-    jobs[key] = Job(desired: desired)
-    if desired == nil, !isMarked, entry(key, in: .actual) == nil { return succeed(key) }
-    if desired == nil, !isMarked {
+    let (desired, marker) = (desiredEntry(key), entry(key, in: .markers))
+    let job = Job(
+      desired: desired, batchKeys: batch.keyCount, isRetry: isRetry,
+      record: ReconcileRecord(marker?.value ?? Bytes()),
+      markerRevision: marker?.modRevision ?? 0)
+    jobs[key] = job
+    guard singlePass.remaining?.contains(key) != false else {
+      return finish(key, .done(lookAgain: nil))
+    }
+    let hasActual = entry(key, in: .actual) != nil
+    if marker == nil, hasActual, !configuration.adoptsKeys { return leaveForeignKey(key, job) }
+    foreignKeys.remove(key)
+    if desired == nil, marker == nil, !hasActual { return finish(key, .done(lookAgain: nil)) }
+    guard let desired, marker != nil, !uncertainMarkers.contains(key) else {
+      return mark(key, job, marker)
+    }
+    guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
+      job.record.value == desired.value, let output = entry(key, in: .actual)?.value
+    else { return startRun(key) }
+    // The same value was written again, so only its revision is new.
+    store(output, of: key, job, runAgainAt: due)
+  }
+
+  private mutating func leaveForeignKey(_ key: Bytes, _ job: Job) {
+    if foreignKeys.insert(key).inserted || job.desired != nil {
       warn(
-        "deleting a key under --actual that never had a matching key under --desired",
+        "skipping an actual key that this reconciler did not write: delete the key, or pass --adopt",
         [["key", key.text]])
     }
-    if desired != nil, isMarked, !uncertainMarkers.contains(key) { return startRun(key) }
-    write(
-      key, if: desired == nil ? [isUnchanged(key, in: .desired, since: 0)] : [],
-      [.put(PutRequest(key: fullKey(key, in: .markers)))])
+    if job.desired != nil, configuration.runsOnce { singlePass.failed.insert(key) }
+    finish(key, .done(lookAgain: nil))
+  }
+
+  private mutating func mark(_ key: Bytes, _ job: Job, _ marker: PrefixCache.Entry?) {
+    var compares: [Compare] = []
+    if job.desired == nil, !configuration.keys.isBatch {
+      compares.append(isUnchanged(key, in: .desired, since: 0))
+    }
+    if marker == nil, !configuration.adoptsKeys {
+      compares.append(isUnchanged(key, in: .actual, since: 0))
+    }
+    write(key, job, if: compares, [put(marker?.value ?? Bytes(), at: key, in: .markers)])
   }
 
   private mutating func startRun(_ key: Bytes) {
+    guard let job = jobs[key], case .candidate(_, let created) = candidacy else {
+      preconditionFailure("only the leader starts runs")
+    }
+    convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)
-    emit(.start(Run(key: key, value: jobs[key]?.desired?.value)))
+    emit(
+      .start(
+        Run(
+          key: key, value: job.desired?.value,
+          revision: job.desired?.modRevision ?? job.markerRevision, fencingToken: created,
+          previousValue: job.record.value, previousOutput: entry(key, in: .actual)?.value)))
   }
+
+  // MARK: - Ending runs
 
   mutating func cancelTimedOutRuns() {
     for key in jobs.filter({ $0.value.deadline.map { $0 <= now } ?? false }).keys.sorted() {
@@ -97,53 +166,81 @@ extension PrefixReconciler {
     case (.abandoned, _): jobs[key] = nil
     case (.timedOut, _):
       counters.timedOutRuns += 1
-      fail(key, "timed out after \(configuration.timeout.goText)")
+      store(error: "timed out after \(configuration.timeout.goText)", of: key, job)
     case (.running, .failed(let reason)):
       counters.failedRuns += 1
-      fail(key, reason)
-    case (.running, .succeeded(let output)):
+      store(error: reason, of: key, job)
+    case (.running, .succeeded(let output, let requeueAfter)):
       guard job.desired == nil || output.count <= Self.outputBytesMax else {
         counters.failedRuns += 1
-        return fail(key, "the output exceeds \(Self.outputBytesMax) bytes")
+        return store(error: "the output exceeds \(Self.outputBytesMax) bytes", of: key, job)
       }
       counters.successfulRuns += 1
-      store(output, of: key, job)
+      guard job.desired != nil else { return delete(key, job) }
+      let requeue = requeueAfter.map { min(max($0, .milliseconds(100)), .seconds(365 * 86_400)) }
+      let delay = [requeue, configuration.resync].compactMap(\.self).min()
+      store(output, of: key, job, runAgainAt: delay.map { now + $0 })
     }
   }
 
-  private mutating func store(_ output: Bytes, of key: Bytes, _ job: Job) {
-    let revision = job.desired?.modRevision ?? 0
-    // The change that outdated this run has queued the key again.
-    guard entry(key, in: .desired)?.modRevision ?? 0 == revision else { return succeed(key) }
-    let isCurrent = isUnchanged(key, in: .desired, since: revision)
-    jobs[key]?.phase = .writing
-    // The second compares keep a delayed transaction from undoing a later one.
-    guard job.desired != nil else {
-      uncertainMarkers.insert(key)
-      return write(
-        key, if: [isCurrent, isUnchanged(key, in: .markers, since: job.markerRevision)],
-        [Source.actual, .markers].map {
-          .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0)))
-        })
+  // MARK: - Storing results
+
+  /// Stores an output with the revision that it belongs to, even if the desired key has changed
+  /// since. Otherwise a key that changes faster than its program runs would never get a result.
+  private mutating func store(_ output: Bytes, of key: Bytes, _ job: Job, runAgainAt due: Instant?)
+  {
+    var record = ReconcileRecord(Bytes())
+    (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
+    if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax {
+      record.value = value
     }
+    convergedKeys[key] = .some(due)
+    let outcome = WorkQueue<Bytes>.Outcome.done(lookAgain: due.map { $0 - now })
     let actual = entry(key, in: .actual)
-    guard actual?.value != output else { return succeed(key) }
-    ownWrites[key] = output
+    var operations = [put(record.encoded, at: key, in: .markers)]
+    if actual?.value != output {
+      ownWrites[key] = output
+      operations.append(put(output, at: key, in: .actual))
+    } else if record == job.record, actual?.modRevision ?? 0 <= job.markerRevision {
+      return finish(key, outcome)
+    }
+    jobs[key]?.phase = .writing(outcome)
     write(
-      key, if: [isCurrent, isUnchanged(key, in: .actual, since: actual?.modRevision ?? 0)],
-      [.put(PutRequest(key: fullKey(key, in: .actual), value: output))])
+      key, job, if: [isUnchanged(key, in: .actual, since: actual?.modRevision ?? 0)], operations)
+  }
+
+  private mutating func store(error: String, of key: Bytes, _ job: Job) {
+    reportFailure(key, job, error)
+    var record = job.record
+    record.error = Bytes(error).prefix(Self.errorBytesMax).text
+    record.errorRevision = job.desiredRevision
+    guard record != job.record else { return finish(key, .failed) }
+    jobs[key]?.phase = .writing(.failed)
+    write(key, job, if: [], [put(record.encoded, at: key, in: .markers)])
+  }
+
+  /// Deletes the actual key and the marker. If the key is desired again, it is queued already.
+  private mutating func delete(_ key: Bytes, _ job: Job) {
+    jobs[key]?.phase = .writing(.done(lookAgain: nil))
+    uncertainMarkers.insert(key)
+    write(
+      key, job, if: [],
+      [Source.markers, .actual].map { .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0))) })
   }
 
   // MARK: - Transactions
 
+  /// Sends a transaction whose first operation changes the marker. The compare of the marker keeps
+  /// a delayed transaction from undoing a later one.
   private mutating func write(
-    _ key: Bytes, if compares: [Compare], _ operations: [RequestOp.Request]
+    _ key: Bytes, _ job: Job, if compares: [Compare], _ operations: [RequestOp.Request]
   ) {
     guard case .candidate(let id, let created) = candidacy else {
       preconditionFailure("only the leader writes")
     }
     let request = TxnRequest(
-      compare: election.fence(lease: id, created: created) + compares,
+      compare: election.fence(lease: id, created: created) + compares
+        + [isUnchanged(key, in: .markers, since: job.markerRevision)],
       success: operations.map { RequestOp(request: $0) }, failure: [election.readCandidates])
     send(.txn(request), for: .write(key: key))
   }
@@ -155,9 +252,10 @@ extension PrefixReconciler {
     if case .txn(let response) = result, response.succeeded {
       return committed(key, job, response)
     }
-    ownWrites[key] = nil
+    (ownWrites[key], convergedKeys[key]) = (nil, nil)
     guard case .txn(let response) = result else {
-      fail(key, "cannot write to the store: \(result.failureReason)")
+      reportFailure(key, job, "cannot write to the store: \(result.failureReason)")
+      finish(key, .failed)
       return stopIfDenied(
         result.rejection, to: .write, prefix(of: job.phase == .marking ? .markers : .actual))
     }
@@ -173,24 +271,29 @@ extension PrefixReconciler {
   private mutating func committed(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
     uncertainMarkers.remove(key)
-    if job.phase == .marking {
-      jobs[key]?.markerRevision = revision
-      jobs[key]?.needs.append(.init(informer: Source.markers.rawValue, revision: revision))
-      return startRun(key)
+    jobs[key]?.markerRevision = revision
+    jobs[key]?.needs.append(.init(informer: Source.markers.rawValue, revision: revision))
+    guard case .writing(let outcome) = job.phase else { return startRun(key) }
+    let changedActual =
+      switch response.responses.dropFirst().first?.response {
+      // Deleting a missing key causes no watch event, so nothing may wait for one.
+      case .deleteRange(let deletion)?: deletion.deleted > 0
+      case .put?: true
+      case .range?, .txn?, nil: false
+      }
+    if changedActual {
+      jobs[key]?.needs.append(.init(informer: Source.actual.rawValue, revision: revision))
+      counters.writes += 1
     }
-    // Deleting a missing key causes no watch event, so nothing may wait for one.
-    var changed = job.desired == nil ? [Source.markers, .actual] : [.actual]
-    if case .deleteRange(let deletion)? = response.responses.first?.response, deletion.deleted == 0
-    {
-      changed = [.markers]
-    }
-    jobs[key]?.needs += changed.map { .init(informer: $0.rawValue, revision: revision) }
-    counters.writes += 1
-    succeed(key)
+    finish(key, outcome)
   }
 
   private func fullKey(_ key: Bytes, in source: Source) -> Bytes {
     Bytes(joining: [prefix(of: source), key])
+  }
+
+  private func put(_ value: Bytes, at key: Bytes, in source: Source) -> RequestOp.Request {
+    .put(PutRequest(key: fullKey(key, in: source), value: value))
   }
 
   /// A compare of the key's modification revision, which is 0 for a missing key.
@@ -200,20 +303,19 @@ extension PrefixReconciler {
 
   // MARK: - Completion
 
-  private mutating func succeed(_ key: Bytes) {
-    failingKeys.remove(key)
-    finish(key, .done(lookAgain: jobs[key]?.desired == nil ? nil : configuration.resync))
-  }
-
-  private mutating func fail(_ key: Bytes, _ reason: String) {
-    failingKeys.insert(key)
-    let event = jobs[key]?.desired == nil ? "delete" : "put"
+  private mutating func reportFailure(_ key: Bytes, _ job: Job, _ reason: String) {
+    failingKeys[key] = job.desiredRevision
+    if singlePass.remaining?.remove(key) != nil { singlePass.failed.insert(key) }
     warn(
-      "reconcile failed; will retry", [["key", key.text], ["event", event], ["error", reason]])
-    finish(key, .failed)
+      configuration.runsOnce ? "reconcile failed" : "reconcile failed; will retry",
+      [["key", key.text], ["event", job.desired == nil ? "delete" : "put"], ["error", reason]])
   }
 
   private mutating func finish(_ key: Bytes, _ outcome: WorkQueue<Bytes>.Outcome) {
+    if outcome != .failed {
+      failingKeys[key] = nil
+      singlePass.remaining?.remove(key)
+    }
     let needs = (jobs.removeValue(forKey: key)?.needs ?? []).filter {
       caches[Source.ofLeader[$0.informer]]?.informer.revision ?? 0 < $0.revision
     }

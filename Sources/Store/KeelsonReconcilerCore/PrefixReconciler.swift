@@ -21,8 +21,16 @@ public struct PrefixReconciler: Core {
     public var concurrency = 8
     /// The time after which a run is cancelled.
     public var timeout = Duration.seconds(60)
-    /// The TTL of the lease. It must be well above `cancellationGrace`.
+    /// The time that a cancelled run has to end.
+    public var gracePeriod = Duration.seconds(1)
+    /// The TTL of the lease, at least twice the grace period.
     public var leaseSeconds: Int64 = 10
+    /// Whether actual keys without a marker may be overwritten and deleted.
+    public var adoptsKeys = false
+    /// In batch mode, how long the desired keys must be unchanged before a run.
+    public var debounce = Duration.milliseconds(250)
+    /// Whether the reconciler stops after it has run each key once.
+    public var runsOnce = false
     /// The interval at which unchanged keys are run again, or nil for never.
     public var resync: Duration?
 
@@ -39,11 +47,19 @@ public struct PrefixReconciler: Core {
     public let key: Bytes
     /// The desired value, or nil for a deletion.
     public let value: Bytes?
+    /// The revision of the desired value, or for a deletion one at which the key did not exist.
+    public let revision: Int64
+    /// A number that is larger for each later leader.
+    public let fencingToken: Int64
+    /// The desired value of the last successful run.
+    public let previousValue: Bytes?
+    /// The current actual value.
+    public let previousOutput: Bytes?
   }
 
   public enum RunResult: Equatable, Sendable {
-    /// The output is the new actual value. A deletion's output is ignored.
-    case succeeded(output: Bytes)
+    /// The output is the new actual value. A deletion's output and delay are ignored.
+    case succeeded(output: Bytes, requeueAfter: Duration? = nil)
     case failed(reason: String)
   }
 
@@ -52,12 +68,16 @@ public struct PrefixReconciler: Core {
     public enum Access: Sendable { case read, write }
 
     case permissionDenied(Access, prefix: Bytes)
-    /// The store's `key` binds the actual prefix to a different desired prefix.
+    /// The store's `key` binds the actual prefix to a different desired prefix or mode.
     case boundToOtherPrefix(desired: Bytes, key: Bytes)
     /// The reconciler with this state prefix has an actual prefix that overlaps this one.
     case overlapsOther(state: Bytes)
     /// The store requires a user, or has rejected the password.
     case notAuthenticated(EtcdStatus)
+    /// With `runsOnce`: these keys failed or were skipped.
+    case notReconciled(keys: [Bytes])
+    /// With `runsOnce`: the run was interrupted, or could not start, for this reason.
+    case incomplete(String)
   }
 
   public enum Event: CoreEvent, Sendable {
@@ -72,7 +92,7 @@ public struct PrefixReconciler: Core {
   public enum Effect: Equatable, Sendable {
     case store(StoreEffect)
     case start(Run)
-    /// Ends the key's run within `cancellationGrace`.
+    /// Ends the key's run within the grace period.
     case cancel(key: Bytes)
     case wake(Instant)
     case note(Note)
@@ -83,8 +103,6 @@ public struct PrefixReconciler: Core {
   /// The maximum size of an actual value. It leaves room for the rest of a transaction within the
   /// store's default request limit.
   public static let outputBytesMax = 1 << 20
-  /// The time that a cancelled run has to end.
-  public static let cancellationGrace = Duration.seconds(1)
 
   /// The watched prefixes. The raw value is the informer's index in the work queue.
   enum Source: Int, CaseIterable {
@@ -125,19 +143,31 @@ public struct PrefixReconciler: Core {
   var candidacy = Candidacy.none(retryAt: nil)
   var isOverlapChecked = false
   var term = Term.standby
+  /// The other replica that was last logged as the leader.
+  var reportedLeader: Bytes?
   var caches: [Source: PrefixCache] = [:]
 
   var queue = WorkQueue<Bytes>(
     informers: Source.ofLeader.count,
     backoff: Backoff(first: .milliseconds(100), longest: .seconds(30)))
+  /// The unchanged keys that a new leader still has to run.
   var backlog = Backlog()
+  /// The failing keys that were taken from the queue, and wait for a free slot.
+  var retries = Backlog()
+  var batch = Batch()
+  var singlePass = SinglePass()
   var jobs: [Bytes: Job] = [:]
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
   /// The keys whose marker a transaction with an unknown outcome may delete at any time.
   var uncertainMarkers: Set<Bytes> = []
-  var failingKeys: Set<Bytes> = []
+  /// The keys whose last run in this term succeeded, and when each must run again unchanged.
+  var convergedKeys: [Bytes: Instant?] = [:]
+  /// The keys whose last run failed, with the desired revision of that run.
+  var failingKeys: [Bytes: Int64] = [:]
   var skippedKeys: Set<Bytes> = []
+  /// The actual keys that this reconciler did not write, and leaves unchanged.
+  var foreignKeys: Set<Bytes> = []
 
   var requests: [StoreCallID: Request] = [:]
   private var lastID: UInt64 = 0
@@ -163,7 +193,7 @@ public struct PrefixReconciler: Core {
     for event in events where phase != .stopped {
       switch event {
       case .tick: break
-      case .stop: stop(error: nil)
+      case .stop: stop(error: configuration.runsOnce ? .incomplete("it was stopped") : nil)
       case .store(.answered(let id, let result)): handle(result, of: id)
       case .store(.delivered(let watch, let delivery)): handle(delivery, of: watch)
       case .finished(let key, let result): runFinished(key, result)
@@ -174,7 +204,9 @@ public struct PrefixReconciler: Core {
       retryLists()
       updateLeadership()
       cancelTimedOutRuns()
+      queueBatchIfDue()
       startJobs()
+      if configuration.runsOnce { advanceSinglePass() }
     }
     continueStopping()
     if let nextDue { emit(.wake(nextDue)) }
@@ -186,6 +218,7 @@ public struct PrefixReconciler: Core {
     switch phase {
     case .running:
       var times = [lease.nextDue, queue.nextDue, term == .standby ? nil : leaseDeadline]
+      times += [batch.due, term == .active ? nil : singlePass.startDeadline]
       if case .none(let retryAt) = candidacy, lease.id != nil { times.append(retryAt) }
       times += caches.values.map(\.informer.nextDue) + jobs.values.map(\.deadline)
       return times.compactMap(\.self).min()
@@ -212,7 +245,7 @@ public struct PrefixReconciler: Core {
   mutating func stop(error: Failure?) {
     guard isRunning else { return }
     fatalFailure = error
-    phase = .cancelling(until: now + Self.cancellationGrace * 3)
+    phase = .cancelling(until: now + configuration.gracePeriod + .seconds(2))
     stepDown(because: "shutting down")
     dropCache(.candidates)
   }

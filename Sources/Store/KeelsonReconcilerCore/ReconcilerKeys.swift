@@ -10,13 +10,15 @@ import EtcdAPI
 ///     /reconcilers/<ACTUAL>/keys/<key>       a marker from the first run to the deletion
 ///
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
-/// the same actual prefix join the same election.
-public struct ReconcilerKeys: Sendable {
+/// the same actual prefix join the same election. If every host runs the program, each writes under
+/// `ACTUAL<host>/` and has its election and markers under `/reconcilers/<ACTUAL>/hosts/<host>/`.
+public struct ReconcilerKeys: Hashable, Sendable {
   /// The reason why a pair of prefixes is invalid.
   public enum Failure: Error, Equatable, CustomStringConvertible {
     case empty
     case overlapping(desired: String, actual: String)
     case reserved(String, overlaps: String)
+    case invalidHost(String)
 
     public var description: String {
       switch self {
@@ -27,25 +29,38 @@ public struct ReconcilerKeys: Sendable {
       case .reserved(let prefix, let reserved):
         "the prefix \(GoText.quoted(prefix)) overlaps \(reserved), which Keelson uses: "
           + "choose another one"
+      case .invalidHost(let name):
+        "the host name \(GoText.quoted(name)) must have 1 to 253 bytes and no slash"
       }
     }
   }
 
   public let desired: Bytes
+  /// The prefix that this process writes, including its host's name if it has one.
   public let actual: Bytes
-  /// The prefix of the reconciler's own state.
+  /// The prefix of the reconciler's own state, on all hosts.
   public let state: Bytes
+  /// Whether one run gets all desired keys, and its output is the actual key `batchKey`.
+  public let isBatch: Bool
+  private let host: String?
 
+  /// The name of the only actual key in batch mode.
+  public static let batchKey: Bytes = "all"
   /// The maximum length of a key without its prefix.
   public static let keyBytesMax = 4096
 
-  /// Keelson's own keys. A reconciler would delete them, because they are not desired.
+  /// Keelson's own keys.
   private static let reservedPrefixes = [
     "/reconcilers/", "/registry/", "/election/", "/nodes/", "/network/", "/cluster/",
     "/allocations/", "/join-tokens/", "/page/",
   ]
 
-  public init(desired: String, actual: String) throws(Failure) {
+  public init(
+    desired: String, actual: String, isBatch: Bool = false, host: String? = nil
+  ) throws(Failure) {
+    if let host, !(1...253).contains(host.utf8.count) || host.contains(byte: "/") {
+      throw .invalidHost(host)
+    }
     if desired.isEmpty || actual.isEmpty { throw .empty }
     if Self.overlap(desired, actual) { throw .overlapping(desired: desired, actual: actual) }
     let reserved = [(desired, "/reconcilers/")] + Self.reservedPrefixes.map { (actual, $0) }
@@ -53,8 +68,26 @@ public struct ReconcilerKeys: Sendable {
       throw .reserved(prefix, overlaps: other)
     }
     self.desired = Bytes(desired)
-    self.actual = Bytes(actual)
-    state = Self.state(of: self.actual)
+    self.actual = Bytes(actual + (host.map { $0 + "/" } ?? ""))
+    state = Self.state(of: Bytes(actual))
+    (self.isBatch, self.host) = (isBatch, host)
+  }
+
+  /// Returns the keys of every reconciler that could write this actual prefix. One exists if its
+  /// `binding` has its `bindingValue`.
+  public static func candidates(desired: Bytes, actual: Bytes) -> [ReconcilerKeys] {
+    guard let desired = desired.utf8, let whole = actual.utf8 else { return [] }
+    var places: [(actual: String, host: String?)] = [(whole, nil)]
+    if whole.hasSuffix(bytes: "/"),
+      let (base, host) = actual.prefix(actual.count - 1).text.split(atLast: "/")
+    {
+      places.append((base + "/", String(host)))
+    }
+    return places.flatMap { place in
+      [false, true].compactMap {
+        try? ReconcilerKeys(desired: desired, actual: place.actual, isBatch: $0, host: place.host)
+      }
+    }
   }
 
   private static func state(of actual: Bytes) -> Bytes {
@@ -68,7 +101,8 @@ public struct ReconcilerKeys: Sendable {
       (encoded, state), (KeyRanges.end(ofPrefix: state), KeyRanges.end(ofPrefix: encoded)),
     ]
     // A transaction has at most 128 operations by default.
-    let parts = (1..<min(actual.count, 127)).map { Self.state(of: actual.prefix($0)) }
+    let shared = actual.count - (host.map { $0.utf8.count + 1 } ?? 0)
+    let parts = (1..<min(shared, 127)).map { Self.state(of: actual.prefix($0)) }
     let ranges = extensions + parts.map { ($0, KeyRanges.end(ofPrefix: $0)) }
     return TxnRequest(
       success: ranges.map { key, end in
@@ -76,13 +110,24 @@ public struct ReconcilerKeys: Sendable {
       })
   }
 
-  var binding: Bytes { Bytes(joining: [state, "desired"]) }
-  var election: Bytes { Bytes(joining: [state, "election/"]) }
-  var markers: Bytes { Bytes(joining: [state, "keys/"]) }
+  /// The key that makes all replicas agree on the desired prefix and the mode.
+  public var binding: Bytes { Bytes(joining: [state, "desired"]) }
+
+  public var bindingValue: Bytes {
+    let flags = (isBatch ? ["--batch"] : []) + (host == nil ? [] : ["--every-host"])
+    return Bytes(joining: [desired] + flags.map { Bytes("\0" + $0) })
+  }
+
+  private var hostState: Bytes {
+    Bytes(joining: [state, Bytes(host.map { "hosts/\($0)/" } ?? "")])
+  }
+
+  var election: Bytes { Bytes(joining: [hostState, "election/"]) }
+  public var markers: Bytes { Bytes(joining: [hostState, "keys/"]) }
 
   /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
   /// empty key is refused, because a script would then act on `directory/$KEY` as a whole.
-  static func isSupported(_ key: Bytes) -> Bool {
+  public static func isSupported(_ key: Bytes) -> Bool {
     (1...keyBytesMax).contains(key.count) && key.firstOffset { $0 == 0 } == nil && key.utf8 != nil
   }
 

@@ -23,14 +23,17 @@ public struct ReconcilerStatus: Sendable {
   public let keysInProgress: Int
   public let failingKeys: Int
   public let skippedKeys: Int
+  public let foreignKeys: Int
 }
 
 extension PrefixReconciler {
   public var status: ReconcilerStatus {
     ReconcilerStatus(
       counters: counters, isLeader: term != .standby, notReadyReason: notReadyReason,
-      desiredKeys: caches[.desired]?.entries.count ?? 0, queuedKeys: queue.depth + backlog.count,
-      keysInProgress: jobs.count, failingKeys: failingKeys.count, skippedKeys: skippedKeys.count)
+      desiredKeys: caches[.desired]?.entries.count ?? 0,
+      queuedKeys: queue.depth + backlog.count + retries.count, keysInProgress: jobs.count,
+      failingKeys: failingKeys.count, skippedKeys: skippedKeys.count, foreignKeys: foreignKeys.count
+    )
   }
 
   private var notReadyReason: String? {

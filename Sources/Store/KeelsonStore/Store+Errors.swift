@@ -2,6 +2,10 @@ import EtcdAPI
 import StoreClientCore
 
 extension Store.Failure {
+  init(converting error: any Error) {
+    self = (error as? StoreError).map(Self.init) ?? Self(.rejected, "\(error)")
+  }
+
   init(_ error: StoreError) {
     let unauthenticatedCode: UInt32 = 16
     let kind: Kind =

@@ -15,6 +15,12 @@ extension Store {
     /// The key as a string. Bytes that are not UTF-8 become U+FFFD.
     public var key: String { String(decoding: keyBytes, as: UTF8.self) }
 
+    /// Creates an entry, for tests of code that takes entries.
+    public init(key: String, value: [UInt8], createRevision: Int64 = 1, modRevision: Int64 = 1) {
+      (keyBytes, self.value) = (Array(key.utf8), value)
+      (self.createRevision, self.modRevision) = (createRevision, modRevision)
+    }
+
     init(_ pair: KeyValue) {
       (keyBytes, value) = (pair.key.array, pair.value.array)
       (createRevision, modRevision) = (pair.createRevision, pair.modRevision)
@@ -88,7 +94,7 @@ extension Store {
     public let kind: Kind
     public let description: String
 
-    package init(_ kind: Kind, _ description: String) {
+    public init(_ kind: Kind, _ description: String) {
       self.kind = kind
       self.description = description
     }

@@ -11,7 +11,7 @@ import StoreCommands
 ///     try await store.put("greeting", Array("hello".utf8))
 ///
 /// Any number of tasks may share one client. It connects at the first request, moves to another
-/// member when one fails, and disconnects when it is released. Reads are linearizable.
+/// member when one fails, and disconnects when it is closed or released. Reads are linearizable.
 public final class Store: Sendable {
   /// The address of the store and the credentials. Unset options are looked up as `keelson store`
   /// does: in `KEELSON_` and `ETCDCTL_` variables, and then in the local cluster's directory.
@@ -37,21 +37,28 @@ public final class Store: Sendable {
   package let client: StoreClient
   /// The event loop of the connections. It runs on a thread of its own.
   package let loop: EventLoop
+  let activities = Activities()
 
   /// The number of keys in one response of `list`.
   private static let pageKeysMax: Int64 = 500
 
   /// Creates a client. Throws if the options are invalid, but not if the store is down.
-  public init(_ options: Options = Options()) async throws(Failure) {
+  public convenience init(_ options: Options = Options()) async throws(Failure) {
     let configuration = try options.resolved()
-    let loop = try await Self.startLoop()
-    do {
-      client = try StoreClient(
+    try await self.init { loop in
+      try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
         options: configuration.options, loop: loop)
+    }
+  }
+
+  package init(makeClient: (EventLoop) throws -> StoreClient) async throws(Failure) {
+    let loop = try await Self.startLoop()
+    do {
+      client = try makeClient(loop)
     } catch {
       loop.stop()
-      throw Failure(error)
+      throw Failure(converting: error)
     }
     self.loop = loop
   }
@@ -61,6 +68,13 @@ public final class Store: Sendable {
       await client.close()
       loop.stop()
     }
+  }
+
+  /// Stops the reconcilers and releases the locks that use this client, waits for them, and closes
+  /// the connections. Requests that are in progress or made later fail with `cancelled`.
+  public func close() async {
+    await activities.cancelAll()
+    await client.close()
   }
 
   private static func startLoop() async throws(Failure) -> EventLoop {
@@ -151,7 +165,7 @@ public final class Store: Sendable {
     _ = try await request { try await $0.leaseRevoke(id: lease.id) }
   }
 
-  private func request<Value>(_ body: (StoreClient) async throws -> Value) async throws(Failure)
+  func request<Value>(_ body: (StoreClient) async throws -> Value) async throws(Failure)
     -> Value
   {
     // Releasing the store would cancel the request.
@@ -159,7 +173,7 @@ public final class Store: Sendable {
     do {
       return try await body(client)
     } catch {
-      throw (error as? StoreError).map(Failure.init) ?? Failure(.rejected, "\(error)")
+      throw Failure(converting: error)
     }
   }
 }

@@ -38,6 +38,19 @@ public final class StoreClient: Sendable {
       first: Self.first(of: parsed), loop: loop)
   }
 
+  /// Creates a client of the single member that `connector` reaches.
+  package convenience init(connector: some MemberConnector & Sendable, loop: EventLoop)
+    throws(StoreError)
+  {
+    do {
+      self.init(
+        endpoints: try StoreEndpoint.list(["localhost:2379"]), credentials: StoreCredentials(),
+        options: StoreClientOptions(), connector: connector, first: 0, loop: loop)
+    } catch {
+      throw .endpoint(error)
+    }
+  }
+
   /// Clients that start together spread over the members. Those on this host come first, since only
   /// another host can vanish without a word.
   private static func first(of endpoints: [StoreEndpoint]) -> Int {

@@ -10,6 +10,9 @@ extension StoreCommand {
       flags.declare(
         "stream", .boolean,
         help: "Stream the result in several messages instead of one (the RangeStream RPC)")
+      flags.declare(
+        "wait", .boolean,
+        help: "wait until a key exists, without a time limit unless --command-timeout is set")
     }
   ) { (values, session) async throws(CommandFailure) in
     var get = try KeyArguments.range(values)
@@ -23,6 +26,7 @@ extension StoreCommand {
     // What is not shown need not be sent: a value-only list of keys is a list of blank lines.
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
+    if values.boolean("wait") { try await session.awaitKey(of: request, values) }
     let response = try await session.ask { (client) async throws(StoreError) in
       try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
     }

@@ -93,6 +93,10 @@ def postgresql() -> str:
     return unpacked("postgresql-15", "postgresql-client-15")
 
 
+def nginx() -> str:
+    return unpacked("nginx")
+
+
 def nfs() -> str:
     return unpacked("nfs-common", "nfs-kernel-server", "libtirpc3", "libtirpc-common", "libnfsidmap1", "libwrap0", "netbase")
 

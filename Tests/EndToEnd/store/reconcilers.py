@@ -3,6 +3,7 @@
     python3 reconcilers.py [Class[.test] ...]
 """
 
+import json
 import os
 import re
 import resource
@@ -283,6 +284,9 @@ class Programs(Reconcilers):
             ([*PREFIXES, "cat"], "must follow --"),
             ([*PREFIXES, "--", "no-such-program", "--help"], "program not found"),
             ([*PREFIXES, "--", self.folder], "not an executable file"),
+            (["--desired=/d/", "--actual=/app", "--adopt", "--", "cat"], "must end with a slash"),
+            ([*PREFIXES, "--grace-period=6s", "--lease-duration=10s", "--", "cat"], "at most half"),
+            ([*PREFIXES, "--every-host", "--host-name=a/b", "--", "cat"], "no slash"),
             ([*PREFIXES, "--concurrency=0", "--", "cat"], "concurrency"),
             ([*PREFIXES, "--metrics-address", self.members[0].client.removeprefix("http://"), "--", "cat"], "in use"),
             ([*PREFIXES, "--", "cat"], 'already used with --desired "/other/"'),
@@ -290,6 +294,92 @@ class Programs(Reconcilers):
             done = run(KEELSON, "reconcile", endpoints(self.members), *arguments, check=False)
             self.assertEqual(done.returncode, 2, done.stderr)
             self.assertIn(message, done.stderr)
+
+
+class Results(Reconcilers):
+    def setUp(self):
+        super().setUp()
+        self.use(self.serving("m1"))
+
+    def once(self, script, *flags, prefixes=PREFIXES):
+        return run(KEELSON, "reconcile", endpoints(self.members), "--once", *prefixes, *flags, "--", "sh", "-c", script,
+                   check=False)
+
+    def diff(self, actual="/a/"):
+        rows = json.loads(store(self.members, "diff", "/d/", actual, "-w", "json").stdout)["keys"]
+        return {row["name"]: row["difference"] for row in rows}
+
+    def test_swapped_prefixes_change_nothing(self):
+        self.desire({b"both": b"1", b"only": b"1"})
+        self.client.call("Put", {"key": b"/a/both", "value": b"2"})
+        swapped = "--desired=/a/", "--actual=/d/"
+        done = self.once("cat", prefixes=swapped)
+        self.assertEqual((done.returncode, self.read(b"/d/")), (1, {b"both": b"1", b"only": b"1"}))
+        self.assertIn("--adopt", done.stderr)
+        self.assertEqual((self.once("cat", "--adopt", prefixes=swapped).returncode, self.read(b"/d/")), (0, {b"both": b"2"}))
+
+    def test_diff_shows_what_the_last_run_did(self):
+        self.desire({b"good": b"1", b"bad": b"1", b"later": b"1"})
+        self.client.call("Put", {"key": b"/a/other", "value": b"1"})
+        script = '[ $RECONCILE_KEY != bad ] || { printf "no such user" >&2; exit 3; }; echo applied'
+        done = self.once(script)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("[bad] no such user\n", done.stderr)
+        self.desire({b"later": b"2"})
+        self.assertEqual(self.diff(), {"good": "", "bad": "failing: exit status 3: no such user",
+                                       "later": "desired is newer", "other": "not written by the reconciler"})
+
+    def test_a_program_gets_its_context_across_restarts(self):
+        script = """echo $RECONCILE_EVENT $RECONCILE_REVISION $RECONCILE_FENCING_TOKEN \\
+            $(cat ${RECONCILE_PREVIOUS_VALUE_FILE-} ${RECONCILE_PREVIOUS_OUTPUT_FILE-} < /dev/null) >&2; tr a-z A-Z"""
+        runs = []
+        for value in b"a", b"b", None:
+            self.desire({b"k": value})
+            revision = self.client.call("Range", {"key": b"/d/k"}).header.revision
+            event, seen, token, *previous = re.search(r"\[k\] (.*)", self.once(script).stderr)[1].split()
+            self.assertTrue(int(seen) == revision if value else int(seen) > revision)
+            runs.append((int(token), event, previous))
+        self.assertEqual([run[1:] for run in runs], [("put", []), ("put", ["aA"]), ("delete", ["bB"])])
+        self.assertEqual(sorted({run[0] for run in runs}), [run[0] for run in runs])
+
+    def test_a_program_can_ask_to_run_again(self):
+        self.desire({b"k": b""})
+        self.reconcile('echo 100ms > $RECONCILE_REQUEUE_FILE; cat ${RECONCILE_PREVIOUS_OUTPUT_FILE-}; printf x')
+        until(lambda: len(self.read().get(b"k", b"")) >= 3, "three runs")
+
+    def test_no_child_outlives_a_killed_reconciler(self):
+        self.desire({b"k": b"v"})
+        # `timeout` moves to a process group of its own.
+        copy = self.reconcile("sleep 600 & echo $! > a; timeout 600 sh -c 'echo $$ >> a; mv a children; exec sleep 600' & wait")
+        until((self.files / "children").exists, "the children")
+        copy.kill()
+        until(lambda: not any(map(is_running, (self.files / "children").read_text().split())), "the children to end")
+
+    def test_a_program_may_clean_up_within_the_grace_period(self):
+        self.desire({b"k": b"v"})
+        copy = self.reconcile("trap 'sleep 1.5; touch cleaned; exit' TERM; touch started; sleep 600 & wait", "--grace-period=30s")
+        until((self.files / "started").exists, "the run")
+        copy.process.terminate()
+        self.assertEqual((copy.process.wait(60), (self.files / "cleaned").exists()), (0, True))
+
+    def test_every_host_runs_one_batch_for_a_transaction(self):
+        copies = [self.reconcile("cat", "--batch", "--every-host", f"--host-name={name}") for name in ("h1", "h2")]
+        self.await_actual({b"h1/all": b"{}\n", b"h2/all": b"{}\n"})
+        self.desire({b"k%d" % number: b"v" for number in range(20)} | {b"binary": b"\xff"})
+        expected = {f"k{number}": "v" for number in range(20)} | {"binary": {"base64": "/w=="}}
+        until(lambda: [json.loads(value) for value in self.read().values()] == [expected] * 2, "both hosts")
+        self.assertEqual([copy.metric('runs_total{result="success"}') for copy in copies], [2, 2])
+        copies[0].kill()
+        self.desire({b"k0": None})
+        until(lambda: b'"k0"' not in self.read()[b"h2/all"], "the second host")
+        self.assertEqual([self.diff(f"/a/{host}/") for host in ("h1", "h2")], [{"all": "desired is newer"}, {"all": ""}])
+        self.assertIn('--desired "/d/" --batch --every-host', self.once("cat").stderr)
+
+    def test_get_waits_for_a_key(self):
+        self.assertIn("did not appear", store(self.members, "get", "--wait", "k", "--command-timeout=200ms", check=False).stderr)
+        with subprocess.Popen([KEELSON, "store", endpoints(self.members), "get", "--wait", "k"], stdout=subprocess.PIPE) as get:
+            self.client.call("Put", {"key": b"k", "value": b"v"})
+            self.assertEqual(get.communicate(timeout=60)[0], b"k\nv\n")
 
 
 class Etcd(Reconcilers):
@@ -354,7 +444,7 @@ class Certificates(Reconcilers):
 
 
 class Swift(Reconcilers):
-    """The sample as an outside package, which depends on a tagged repository of the working tree."""
+    """The sample as an outside package, which depends on a repository of the working tree."""
 
     @classmethod
     def setUpClass(cls):
@@ -367,8 +457,7 @@ class Swift(Reconcilers):
         shutil.copy(Path(ROOT, "Package.swift"), repository)
         shutil.copytree(SAMPLES / "swift", cls.package)
         manifest = (cls.package / "Package.swift").read_text()
-        for arguments in [("init",), ("add", "."), ("commit", "-m", "release"),
-                          ("tag", re.search(r'from: "(.+?)"', manifest)[1])]:
+        for arguments in [("init", "--initial-branch=main"), ("add", "."), ("commit", "-m", "release")]:
             run("git", "-C", str(repository), "-c", "user.name=test", "-c", "user.email=test@localhost", *arguments)
         shutil.copytree(Path(__file__).parent / "library_check", cls.package / "Sources/check")
         (cls.package / "Package.swift").write_text(

@@ -23,8 +23,8 @@ int clinux_make_node(const char *path, uint32_t mode, uint32_t major, uint32_t m
 int clinux_open_path(int folder, const char *path, uint64_t resolve);
 // Sets FS_TOPDIR_FL on a folder, if its file system knows that flag.
 void clinux_spread_folders(const char *path);
-// Makes an empty file in memory that may be sealed and executed.
-int clinux_memory_file(const char *name);
+// Creates an empty file in memory that may be sealed.
+int clinux_memory_file(const char *name, int is_executable);
 // Forbids every further change to such a file.
 int clinux_seal(int fd);
 

@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import KeelsonReconcilerCore
 import StoreClient
 
 extension StoreCommand {
@@ -12,13 +13,35 @@ extension StoreCommand {
         help: "keep running after the comparison, and print each row that changes")
     }
   ) { (values, session) async throws(CommandFailure) in
-    let target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))
+    var target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
+    if case .prefixes(let desired, let actual, _) = target {
+      let reconciler = try await session.ask { (client) async throws(StoreError) in
+        try await client.reconciler(desired: desired, actual: actual)
+      }
+      target = .prefixes(desired: desired, actual: actual, reconciler: reconciler)
+    }
     var run = DiffRun(
       client: try session.client(), console: session.console, state: DiffState(target),
       printer: DiffPrinter(target: target, isJSON: format == .json))
     try await run.run(watches: values.boolean("watch"))
+  }
+}
+
+extension StoreClient {
+  /// Returns the keys of the reconciler of these prefixes, if there is one whose state is readable.
+  fileprivate func reconciler(desired: Bytes, actual: Bytes) async throws(StoreError)
+    -> ReconcilerKeys?
+  {
+    for keys in ReconcilerKeys.candidates(desired: desired, actual: actual) {
+      do {
+        if try await get(keys.binding)?.value == keys.bindingValue { return keys }
+      } catch {
+        guard error == .status(.permissionDenied) else { throw error }
+      }
+    }
+    return nil
   }
 }
 
@@ -30,8 +53,8 @@ private struct DiffRun {
   var printer: DiffPrinter
 
   private static let pageKeys: Int64 = 500
-  /// etcd's default limit of operations in a transaction. It is even, so no pair is split.
-  private static let readsMax = 128
+  /// Within etcd's limit of operations in a transaction. It splits no group of two or three keys.
+  private static let readsMax = 126
 
   mutating func run(watches: Bool) async throws(CommandFailure) {
     let (entries, revision) = try await readFirst()
@@ -133,7 +156,16 @@ private struct DiffRun {
       let changes: [DiffState.Change] = try batch.get().events.compactMap { event in
         event.kv.map { ($0.key, event.type == .delete ? nil : $0) }
       }
-      show(state.apply(watches.count == 1 ? changes : try await readPairs(of: changes.map(\.key))))
+      guard watches.count > 1 else {
+        show(state.apply(changes))
+        continue
+      }
+      // The desired keys of a batch are not read again, because they have no pair.
+      let isInput = { [target = state.target] (key: Bytes) in
+        target.isBatch && key.hasPrefix(target.prefixes[0])
+      }
+      let pairs = try await readPairs(of: changes.map(\.key)).filter { !isInput($0.key) }
+      show(state.apply(changes.filter { isInput($0.key) } + pairs))
     }
   }
 

@@ -1,6 +1,7 @@
 import Base
 import EtcdAPI
 import JSON
+import KeelsonReconcilerCore
 
 extension DiffRow {
   private static let previewBytesMax = 48
@@ -21,6 +22,49 @@ extension DiffRow {
     case (let desired?, let actual?):
       guard desired.value != actual.value else { return }
       difference = desired.modRevision > actual.modRevision ? "desired is newer" : "values differ"
+    }
+  }
+
+  /// Compares the keys of `keelson reconcile`, whose marker says what its last run did.
+  init(key id: Bytes, desired: KeyValue?, actual: KeyValue?, marker: KeyValue?) {
+    self.init(key: id, desired: desired, actual: actual)
+    let revision = desired?.modRevision ?? 0
+    apply(marker, actual: actual, isDesired: desired != nil) { record in
+      (record.error == nil ? record.revision : record.errorRevision) == revision
+    }
+  }
+
+  /// Compares all desired keys of `keelson reconcile --batch` with its only actual key.
+  init(batch inputs: [KeyValue], under prefix: Bytes, actual: KeyValue?, marker: KeyValue?) {
+    let newest = inputs.map(\.modRevision).max() ?? 0
+    let summary = Bytes(inputs.count == 1 ? "1 key" : "\(inputs.count) keys")
+    self.init(
+      key: ReconcilerKeys.batchKey,
+      desired: KeyValue(key: prefix, modRevision: newest, value: summary), actual: actual)
+    apply(marker, actual: actual, isDesired: true) { record in
+      guard record.error == nil else { return record.errorRevision >= newest }
+      // A deleted key has no revision, so the number of keys is compared too.
+      let keys = inputs.count { ReconcilerKeys.isSupported($0.key.dropFirst(prefix.count)) }
+      return record.revision >= newest && record.batchKeys == keys
+    }
+  }
+
+  private mutating func apply(
+    _ marker: KeyValue?, actual: KeyValue?, isDesired: Bool, isCurrent: (ReconcileRecord) -> Bool
+  ) {
+    guard let marker else {
+      if actual != nil { difference = "not written by the reconciler" }
+      return
+    }
+    let record = ReconcileRecord(marker.value)
+    guard record.revision > 0 || record.error != nil else { return }
+    details["observed_revision"] = .number(JSONNumber(record.revision))
+    details["error"] = record.error.map { .string($0) } ?? .null
+    if let error = record.error, isCurrent(record) {
+      difference = "failing: " + error
+    } else if isDesired, let actual {
+      let isChanged = actual.modRevision > marker.modRevision
+      difference = !isCurrent(record) ? "desired is newer" : isChanged ? "actual was changed" : ""
     }
   }
 

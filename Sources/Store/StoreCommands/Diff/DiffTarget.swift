@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import KeelsonReconcilerCore
 
 /// What `store diff` compares.
 ///
@@ -8,7 +9,8 @@ import EtcdAPI
 enum DiffTarget: Hashable, Sendable {
   case allNodes
   case node(Bytes)
-  case prefixes(desired: Bytes, actual: Bytes)
+  /// `reconciler` is set if `keelson reconcile` maps the first prefix to the second.
+  case prefixes(desired: Bytes, actual: Bytes, reconciler: ReconcilerKeys? = nil)
 
   private static let nodesPrefix: Bytes = "/nodes/"
   private static let slash = UInt8(ascii: "/")
@@ -37,8 +39,10 @@ enum DiffTarget: Hashable, Sendable {
     switch self {
     case .allNodes: [Self.nodesPrefix]
     case .node(let name): [Bytes(joining: [Self.nodesPrefix, name, "/"])]
-    case .prefixes(let desired, let actual):
-      if actual.hasPrefix(desired) {
+    case .prefixes(let desired, let actual, let reconciler):
+      if let reconciler {
+        [desired, actual, reconciler.markers]
+      } else if actual.hasPrefix(desired) {
         [desired]
       } else if desired.hasPrefix(actual) {
         [actual]
@@ -46,6 +50,11 @@ enum DiffTarget: Hashable, Sendable {
         [desired, actual]
       }
     }
+  }
+
+  /// Whether all desired keys belong to one actual key.
+  var isBatch: Bool {
+    if case .prefixes(_, _, let reconciler) = self { reconciler?.isBatch == true } else { false }
   }
 
   /// Returns the group of a key and the key's name within it, or nil if the key is not compared.
@@ -57,19 +66,31 @@ enum DiffTarget: Hashable, Sendable {
       guard let end = rest.firstOffset(where: { $0 == Self.slash }) else { return nil }
       let name = rest.dropFirst(end + 1)
       return name.hasPrefix("grants/") ? nil : (rest.prefix(end), name)
-    case .prefixes(let desired, let actual):
+    case .prefixes(let desired, let actual, let reconciler):
+      if isBatch, key.hasPrefix(desired) { return (ReconcilerKeys.batchKey, key) }
       // If one prefix contains the other, a key belongs to the longer one.
-      let prefix = [desired, actual].filter(key.hasPrefix).max { $0.count < $1.count }
+      let prefix = [desired, actual, reconciler?.markers].compactMap(\.self).filter(key.hasPrefix)
+        .max { $0.count < $1.count }
       return prefix.map { (key.dropFirst($0.count), $0) }
     }
   }
 
   /// Compares the entries of one group, which are given by their names within it.
   func rows(of group: Bytes, _ entries: [Bytes: KeyValue]) -> [DiffRow] {
-    guard case .prefixes(let desired, let actual) = self else {
+    guard case .prefixes(let desired, let actual, let reconciler) = self else {
       return NodeDiff(node: group, entries: entries).rows
     }
     if entries.isEmpty { return [] }
-    return [DiffRow(key: group, desired: entries[desired], actual: entries[actual])]
+    guard let reconciler else {
+      return [DiffRow(key: group, desired: entries[desired], actual: entries[actual])]
+    }
+    let marker = entries[reconciler.markers]
+    guard isBatch, group == ReconcilerKeys.batchKey else {
+      return [
+        DiffRow(key: group, desired: entries[desired], actual: entries[actual], marker: marker)
+      ]
+    }
+    let inputs = entries.values.filter { $0.key.hasPrefix(desired) }
+    return [DiffRow(batch: inputs, under: desired, actual: entries[actual], marker: marker)]
   }
 }

@@ -1,29 +1,29 @@
-import Base
-import EtcdAPI
-import StoreClient
+package import Base
+package import EtcdAPI
+package import StoreClient
 
 /// One client's key in a lock or an election.
 ///
 /// The key is `NAME/LEASE`, with the lease ID in hexadecimal, and the key with the lowest create
 /// revision holds the lock. etcd's `concurrency` package and its Lock service use the same keys.
-struct Candidate: Sendable {
+package struct Candidate: Sendable {
   let client: StoreClient
   let lease: Int64
-  let key: Bytes
+  package let key: Bytes
   private let prefix: Bytes
 
-  init(name: String, lease: Int64, client: StoreClient) {
+  package init(name: String, lease: Int64, client: StoreClient) {
     self.client = client
     self.lease = lease
     prefix = Self.prefix(of: name)
     key = Bytes(joining: [prefix, Bytes(String(lease, radix: 16))])
   }
 
-  static func prefix(of name: String) -> Bytes { ArgumentText.bytes(name + "/") }
+  package static func prefix(of name: String) -> Bytes { ArgumentText.bytes(name + "/") }
 
   /// Creates the key and waits until no older one exists. Returns the key as it was read then.
   /// Fails with `leaseExpired` if the key is deleted first.
-  func acquire(value: Bytes) async throws(StoreError) -> RangeResponse {
+  package func acquire(value: Bytes) async throws(StoreError) -> RangeResponse {
     let created = try await create(value: value)
     var older = RangeRequest(prefix: prefix)
     (older.maxCreateRevision, older.limit, older.keysOnly) = (created - 1, 1, true)
@@ -42,7 +42,7 @@ struct Candidate: Sendable {
   }
 
   /// Returns when the key that `acquire` returned no longer exists.
-  func awaitLoss(of held: RangeResponse) async throws(StoreError) {
+  package func awaitLoss(of held: RangeResponse) async throws(StoreError) {
     var current = held
     while current.kvs.first?.createRevision == held.kvs.first?.createRevision {
       try await awaitDeletion(of: key, after: current.header?.revision ?? 0)

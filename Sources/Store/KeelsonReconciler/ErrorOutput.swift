@@ -1,0 +1,34 @@
+import Base
+import Linux
+
+/// The standard error of one run. It is forwarded line by line, each line after the run's key.
+final class ErrorOutput {
+  private let prefix: Bytes
+  private var partial = Bytes()
+  /// The last line that is not empty.
+  private(set) var lastLine: Bytes?
+
+  /// A longer line is split.
+  private static let lineBytesMax = 16 << 10
+
+  init(key: Bytes) {
+    let isPlain = key.text.unicodeScalars.allSatisfy(GoText.isPrintable)
+    prefix = Bytes("[\(isPlain ? key.text : GoText.quoted(key))] ")
+  }
+
+  /// Forwards the complete lines. Empty bytes are the end of the output.
+  func receive(_ bytes: Bytes) {
+    var rest = Bytes(joining: [partial, bytes])
+    var lines = ByteBuffer()
+    while !rest.isEmpty {
+      let end = rest.firstOffset { $0 == UInt8(ascii: "\n") }
+      guard end != nil || bytes.isEmpty || rest.count >= Self.lineBytesMax else { break }
+      let line = rest.prefix(end ?? rest.count)
+      for part in [prefix, line, "\n"] { lines.write(part) }
+      if !line.isEmpty { lastLine = line }
+      rest = rest.dropFirst(min(line.count + 1, rest.count))
+    }
+    partial = rest
+    try? StandardStream.error.write(lines.take())
+  }
+}

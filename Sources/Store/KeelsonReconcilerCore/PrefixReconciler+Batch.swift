@@ -1,0 +1,50 @@
+import Base
+import Informers
+import JSON
+
+/// Batch mode, in which all desired keys form the value of the single key `batchKey`.
+extension PrefixReconciler {
+  struct Batch {
+    /// The desired keys as they were when the batch was last queued.
+    var desired: PrefixCache.Entry?
+    var keyCount: Int?
+    /// When the changes since then are queued, and the latest time to which that may be delayed.
+    var due: Instant?
+    var latest: Instant?
+  }
+
+  /// Keys that change constantly delay a run by at most this many debounce periods.
+  private static let debouncesMax = 10
+
+  func desiredEntry(_ key: Bytes) -> PrefixCache.Entry? {
+    guard configuration.keys.isBatch else { return entry(key, in: .desired) }
+    return key == ReconcilerKeys.batchKey ? batch.desired : nil
+  }
+
+  mutating func debounceBatch() {
+    let latest = batch.latest ?? now + configuration.debounce * Self.debouncesMax
+    (batch.due, batch.latest) = (min(now + configuration.debounce, latest), latest)
+  }
+
+  mutating func queueBatchIfDue() {
+    guard let due = batch.due, due <= now else { return }
+    readBatch()
+    desiredChanged(ReconcilerKeys.batchKey)
+  }
+
+  /// Builds a JSON object of the desired keys. A value that is not UTF-8 is `{"base64": "..."}`.
+  mutating func readBatch() {
+    guard let cache = caches[.desired] else { return }
+    let entries = cache.entries.filter { ReconcilerKeys.isSupported($0.key) }
+    // `JSONObject` would merge keys that differ only in their Unicode normalization.
+    let members = entries.sorted { $0.key < $1.key }.map { key, entry in
+      let value: JSONValue =
+        entry.value.utf8.map { .string($0) } ?? ["base64": .string(Base64.encode(entry.value))]
+      return JSONValue.string(key.text).text() + ":" + value.text()
+    }
+    batch = Batch(
+      desired: PrefixCache.Entry(
+        value: Bytes("{" + members.joined(separator: ",") + "}\n"), createRevision: 1,
+        modRevision: cache.informer.revision), keyCount: members.count)
+  }
+}

@@ -1,0 +1,30 @@
+import Base
+import Informers
+
+/// The mode `runsOnce`, in which each key of the first list is run once and not retried.
+extension PrefixReconciler {
+  struct SinglePass {
+    /// The time by which this process must be the leader and have listed the keys.
+    var startDeadline: Instant?
+    /// The keys that have no result yet; nil before the first list.
+    var remaining: Set<Bytes>?
+    var failed: Set<Bytes> = []
+  }
+
+  mutating func advanceSinglePass() {
+    guard let remaining = singlePass.remaining else {
+      // The lease of a crashed leader has to expire first.
+      let limit = configuration.timeout + .seconds(configuration.leaseSeconds)
+      let deadline = singlePass.startDeadline ?? now + limit
+      singlePass.startDeadline = deadline
+      guard deadline <= now else { return }
+      let isWaiting = term == .standby && caches[.candidates]?.informer.isListed == true
+      let reason = isWaiting ? "another replica was the leader" : "the store did not respond"
+      return stop(error: .incomplete("\(reason) for \(limit.goText)"))
+    }
+    guard term == .active else { return stop(error: .incomplete("it lost the leadership")) }
+    guard remaining.isEmpty, jobs.isEmpty else { return }
+    let failed = singlePass.failed.union(skippedKeys).sorted()
+    stop(error: failed.isEmpty ? nil : .notReconciled(keys: failed))
+  }
+}

@@ -1,0 +1,56 @@
+import Synchronization
+
+extension Store {
+  /// The reconcilers and lock holders of a client, which must end before its connections do.
+  final class Activities: Sendable {
+    private struct Activity {
+      let cancel: @Sendable () -> Void
+      let wait: @Sendable () async -> Void
+    }
+
+    private struct State {
+      var running: [Int: Activity] = [:]
+      var count = 0
+      var isClosed = false
+    }
+
+    private let state = Mutex(State())
+
+    /// Adds a task and returns its number. After `cancelAll`, the task is cancelled at once.
+    fileprivate func add<Value: Sendable>(_ task: Task<Value, Never>) -> Int {
+      let activity = Activity(cancel: { task.cancel() }, wait: { _ = await task.value })
+      let (number, isClosed) = state.withLock { state in
+        state.count += 1
+        state.running[state.count] = activity
+        return (state.count, state.isClosed)
+      }
+      if isClosed { task.cancel() }
+      return number
+    }
+
+    fileprivate func remove(_ number: Int) { state.withLock { $0.running[number] = nil } }
+
+    func cancelAll() async {
+      let running = state.withLock { state in
+        state.isClosed = true
+        return Array(state.running.values)
+      }
+      for activity in running { activity.cancel() }
+      for activity in running { await activity.wait() }
+    }
+  }
+
+  /// Runs `body` in a task that is cancelled together with the current one, or by `close`.
+  package func untilClosed<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async
+    -> Value
+  {
+    let task = Task { await body() }
+    let number = activities.add(task)
+    defer { activities.remove(number) }
+    return await withTaskCancellationHandler {
+      await task.value
+    } onCancel: {
+      task.cancel()
+    }
+  }
+}

@@ -1,0 +1,164 @@
+import Base
+import EtcdAPI
+import EventLoop
+import KVStore
+import Linux
+import Protobuf
+import StoreClient
+import StoreClientCore
+
+/// The connector of a client whose only member is in memory.
+struct MemoryConnector: MemberConnector, Sendable {
+  private let member: LoopBound<MemoryMember>
+
+  init(loop: EventLoop) {
+    member = LoopBound(on: loop) { MemoryMember(loop: loop) }
+  }
+
+  func connect(to endpoint: StoreEndpoint) -> any MemberConnection { member.value }
+}
+
+/// A key space that applies requests at once, without Raft or a disk.
+private final class MemoryMember: MemberConnection {
+  private unowned let loop: EventLoop
+  private let start = Machine.now()
+  private var keySpace = KeySpace()
+  private var watches: [UInt64: (StreamEvent) -> Void] = [:]
+  private var lastNumber: UInt64 = 0
+  private var expiryTimer: LoopTimer?
+
+  private static let id = NodeID(1)
+
+  init(loop: EventLoop) {
+    self.loop = loop
+  }
+
+  private var header: ResponseHeader { ResponseHeader(revision: keySpace.revision) }
+  private var milliseconds: UInt64 { UInt64((Machine.now() - start).milliseconds) }
+
+  // MARK: - Calls
+
+  func call(
+    _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
+    completion: @escaping (Result<Bytes, CallFailure>) -> Void
+  ) -> any MemberStream {
+    let stream = MemoryStream()
+    loop.submitLocally { [self] in
+      guard !stream.isCancelled else { return }
+      do throws(EtcdStatus) {
+        completion(.success(try respond(to: method, request)))
+      } catch {
+        completion(.failure(.status(error)))
+      }
+    }
+    return stream
+  }
+
+  private func respond(to method: MethodPath, _ body: Bytes) throws(EtcdStatus) -> Bytes {
+    guard body.count <= Limits.requestBytesMax else { throw .requestTooLarge }
+    do throws(KVError) {
+      switch method {
+      case .range:
+        var buffer = ByteBuffer()
+        try keySpace.range(RequestCheck.range(body), identity: nil, header: header, into: &buffer)
+        return buffer.take()
+      case .put: return try apply(.put, RequestCheck.put(body).encoded)
+      case .deleteRange: return try apply(.deleteRange, RequestCheck.deleteRange(body).encoded)
+      case .txn: return try apply(.transaction, RequestCheck.transaction(body).encoded)
+      case .leaseGrant:
+        lastNumber += 1
+        let grant = try RequestCheck.leaseGrant(body, ttlMin: 2, chosenID: Int64(lastNumber))
+        return try apply(.leaseGrant, grant.encoded)
+      case .leaseRevoke: return try apply(.leaseRevoke, body)
+      case .leaseKeepAlive: return try apply(.leaseRenew, body)
+      default: break
+      }
+    } catch {
+      throw error.status
+    }
+    throw EtcdStatus(code: 12, text: "the in-memory store does not serve \(method.rawValue)")
+  }
+
+  private func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+    let outcomes = apply([
+      Command(kind: kind, origin: Self.id, request: 0, identity: nil, body: body)
+    ])
+    switch outcomes.items[0].result {
+    case .answer(let range): return outcomes.buffer.bytes[range]
+    case .refused(let error): throw error
+    }
+  }
+
+  /// Applies a batch. One without commands only expires leases.
+  @discardableResult
+  private func apply(_ commands: [Command]) -> AppliedOutcomes {
+    var outcomes = AppliedOutcomes()
+    let batch = CommandBatch(
+      clusterMilliseconds: milliseconds, wallTime: Machine.wallTime(), commands: commands)
+    keySpace.apply(batch, answering: Self.id, header: header, into: &outcomes)
+    if let timer = expiryTimer.take() { loop.cancel(timer) }
+    if let expiry = keySpace.nextLeaseExpiryMilliseconds {
+      let delay = Duration.milliseconds(min(expiry - min(expiry, milliseconds), 60_000) + 1)
+      expiryTimer = loop.schedule(after: delay) { [weak self] in
+        self?.expiryTimer = nil
+        self?.apply([])
+      }
+    }
+    loop.submitLocally { [self] in notifyWatches(WatchOutput()) }
+    return outcomes
+  }
+
+  // MARK: - Watches
+
+  func open(
+    _ method: MethodPath, _ first: Bytes, token: String?, handler: @escaping (StreamEvent) -> Void
+  ) -> any MemberStream {
+    lastNumber += 1
+    let (number, stream) = (lastNumber, MemoryStream())
+    watches[number] = handler
+    stream.onMessage = { [self] message in loop.submitLocally { self.receive(message, on: number) }
+    }
+    stream.onCancel = { [self] in
+      watches[number] = nil
+      keySpace.closeWatchStream(number)
+    }
+    stream.send(first)
+    return stream
+  }
+
+  private func receive(_ message: Bytes, on stream: UInt64) {
+    guard watches[stream] != nil, let request = try? WatchRequest(decoding: message) else { return }
+    var output = WatchOutput()
+    keySpace.watch(
+      stream: stream, request: request, identity: nil, now: Machine.now(), header: header,
+      into: &output)
+    notifyWatches(output)
+  }
+
+  private func notifyWatches(_ earlier: WatchOutput) {
+    var output = earlier
+    while keySpace.pumpWatches(
+      bytesMax: 1 << 20, now: Machine.now(), progressPeriod: .seconds(600), header: header,
+      into: &output)
+    {}
+    let bytes = output.buffer.take()
+    for item in output.items { watches[item.stream]?(.message(bytes[item.bytes])) }
+  }
+}
+
+private final class MemoryStream: MemberStream {
+  var onMessage: (Bytes) -> Void = { _ in }
+  var onCancel: () -> Void = {}
+  private(set) var isCancelled = false
+
+  func send(_ message: Bytes) { onMessage(message) }
+
+  /// There is no flow control: the whole history is in memory anyway.
+  func pause() {}
+  func resume() {}
+
+  func cancel() {
+    isCancelled = true
+    onCancel()
+  }
+}
