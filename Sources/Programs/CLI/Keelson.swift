@@ -19,13 +19,25 @@ public enum Keelson {
     }
     if isDaemon(arguments) { OOMScore.protectDaemon() }
     let arguments = withCommandFirst(arguments)
-    return Help.run(ifRequestedBy: arguments) ?? commands.run(arguments)
+    if let code = Help.run(ifRequestedBy: arguments) { return code }
+    guard let sidecar = components.first(where: { $0.name == arguments.first }) else {
+      return commands.run(arguments)
+    }
+    do {
+      return sidecar.run(try SidecarDefaults.arguments(of: sidecar, Array(arguments.dropFirst())))
+    } catch {
+      complain("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
+      return 1
+    }
   }
 
+  /// The commands that can run as sidecars.
+  private static let components: [Command] = [
+    .apiServer, .controllerManager, .scheduler, .agent, .proxy, .dns,
+  ]
+
   private static func isDaemon(_ arguments: [String]) -> Bool {
-    let daemons: [Command] = [
-      .supervise, .keeper, .apiServer, .controllerManager, .scheduler, .agent, .proxy, .dns,
-    ]
+    let daemons = [.supervise, .keeper] + components
     return arguments.starts(with: ["store", "serve"])
       || daemons.contains { $0.name == arguments.first }
   }

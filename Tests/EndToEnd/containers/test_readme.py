@@ -41,10 +41,11 @@ class Pages(unittest.TestCase):
         self.enterContext(lab.another_host())
         home = Path(self.enterContext(tempfile.TemporaryDirectory(dir=lab.SCRATCH)))
         home.chmod(0o755)
-        (home / "var-lib/keelson").mkdir(parents=True)
-        (home / "var-lib/keelson/registries.yaml").write_text(json.dumps({
-            "mirrors": {"docker.io": {"endpoint": [f"http://{lab.REGISTRY}"]}},
-            "disable-default-registry-endpoint": True}))
+        for directory in home / "var-lib/keelson", home / "keelson-sidecars":
+            directory.mkdir(parents=True)
+            (directory / "registries.yaml").write_text(json.dumps({
+                "mirrors": {"docker.io": {"endpoint": [f"http://{lab.REGISTRY}"]}},
+                "disable-default-registry-endpoint": True}))
         (home / ".build").mkdir()
         (home / ".build/release").symlink_to(Path(lab.KEELSON).parent)
         (home / "Fixtures").symlink_to(ROOT / "Fixtures")
@@ -68,6 +69,9 @@ class Pages(unittest.TestCase):
         self.assertRegex(output, r"runtime +containers\n")
         self.assertIn("Timings:", output)
         self.assertRegex(output, r"https://\S+/page/")
+        self.assertIn("\n/actual/greeting\nHELLO\n", output)
+        for row in r"agent n1 .* running", r"n1-proxy .* running", r"scheduler-\d+ .* leader":
+            self.assertRegex(output.split("keelson-sidecars", 1)[1], row)
 
     def test_the_tutorial(self):
         self.run_commands(blocks(CHAPTER / "README.md"))

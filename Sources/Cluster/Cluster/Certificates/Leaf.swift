@@ -44,6 +44,9 @@ struct Leaf {
   static func all(of plan: ClusterPlan, in folder: ClusterDirectory, withAddOns: Bool = true)
     -> [Leaf]
   {
+    if let sidecars = SidecarPlan(store: plan, folder: folder).read() {
+      return all(of: sidecars, in: folder, withAddOns: false)
+    }
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
     let network = plan.activeNetwork(in: folder)
     var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }

@@ -77,6 +77,8 @@ struct ClusterPlanning {
   /// Turns the plan of a store into that of a whole cluster, with the same members and data.
   private func activateAll(in plan: inout ClusterPlan) throws {
     guard plan.isStoreOnly else { return }
+    // The cluster's own processes take the place of these sidecars.
+    try SidecarPlan(store: plan, folder: folder).remove(steps: steps)
     let isFirstUp = plan.isStandaloneStore
     plan.activateAll()
     if isFirstUp {

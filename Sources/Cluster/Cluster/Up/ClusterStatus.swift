@@ -23,6 +23,8 @@ struct ClusterStatus {
   /// Nil for a cluster on one host.
   var keeper: HostAgentStatus?
   var addOns: [(name: String, process: ProcessStatus?)] = []
+  /// The rows of the processes that the user has started beside `keelson store up`.
+  var sidecars: [[String]] = []
   /// Whether a linearizable read succeeded at any member.
   var reachesStore = false
 
@@ -135,6 +137,7 @@ struct ClusterStatus {
     view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
       ($0.name, try processes.process($0.name))
     }
+    view.sidecars = try SidecarStatus(store: plan, folder: folder).localRows() + stored.sidecars
     return view
   }
 
@@ -160,6 +163,13 @@ struct ClusterStatus {
 
   /// More reconcilers are counted: their names would break the table.
   private static let namedMax = 3
+
+  /// Describes a candidate that leads these reconcilers.
+  static func state(leading names: [String]) -> String {
+    guard !names.isEmpty else { return "standby" }
+    return "leader for "
+      + (names.count <= namedMax ? names.joined(separator: ", ") : "\(names.count) reconcilers")
+  }
 
   /// The member that reports being the leader.
   var leader: Member? { members.first { $0.probe.health.isLeader } }
@@ -232,10 +242,8 @@ struct ClusterStatus {
       let state: String =
         switch component.leads {
         case nil: component.process == nil ? "not running" : "store not reachable"
-        case []?: component.stands ? "standby" : "not in leader election"
-        case let names? where names.count <= Self.namedMax:
-          "leader for \(names.joined(separator: ", "))"
-        case let names?: "leader for \(names.count) reconcilers"
+        case []? where !component.stands: "not in leader election"
+        case let names?: Self.state(leading: names)
         }
       rows.append(Self.row(component.plan.name, component.process, state))
     }
@@ -260,7 +268,8 @@ struct ClusterStatus {
       }
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "running") }
-    return TextTable.indented.text(rows + (network?.rows ?? [])) + (network?.footer ?? "")
+    return TextTable.indented.text(rows + sidecars + (network?.rows ?? []))
+      + (network?.footer ?? "")
   }
 
   static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {

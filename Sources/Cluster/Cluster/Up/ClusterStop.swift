@@ -23,15 +23,21 @@ struct ClusterStop {
   /// A host that leaves its cluster does so behind this, while its member still votes.
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(folder: folder)
-    func running(_ names: [String]) throws -> [ProcessStatus] {
-      try names.flatMap { [try processes.process($0), try processes.predecessor(of: $0)] }
-        .compactMap(\.self)
-    }
     if let supervisor = try processes.supervisor() {
       _ = try processes.end([supervisor], grace: .seconds(5))
       steps.done("supervisor", "stopped")
     }
-    if plan.isStoreOnly { return }
+    guard plan.isStoreOnly else { return try stopProcesses() }
+    try SidecarPlan(store: plan, folder: folder).remove(steps: steps)
+  }
+
+  /// Stops the pods and every process except the supervisor and the members.
+  func stopProcesses() throws {
+    let processes = try ClusterProcesses(folder: folder)
+    func running(_ names: [String]) throws -> [ProcessStatus] {
+      try names.flatMap { [try processes.process($0), try processes.predecessor(of: $0)] }
+        .compactMap(\.self)
+    }
     let addOns = try running(AddOnProcesses(plan: plan, folder: folder).names)
     if !addOns.isEmpty { try end("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
@@ -57,7 +63,7 @@ struct ClusterStop {
   func stopStore() throws {
     let processes = try ClusterProcesses(folder: folder)
     let members = try plan.members.compactMap { try processes.process($0.name) }
-    try end("members", members, grace: .seconds(10), processes)
+    if !plan.members.isEmpty { try end("members", members, grace: .seconds(10), processes) }
     for row in try ClusterCommands(plan, folder: folder).table.rows {
       try Files.removeTree(folder.identity(of: row.name))
       try Files.removeTree(folder.predecessor(of: row.name))
@@ -130,7 +136,8 @@ struct ClusterStop {
     if folder.keepsBackupsInPurge(isForced: keepsData || plan.sharesFolder, steps: steps) {
       kept.insert(folder.backups)
     }
-    for node in plan.nodes {
+    // The nodes of sidecars are not in the plan.
+    for node in Set(plan.nodes + ((try? Files.list(folder.path + "/nodes")) ?? [])) {
       do throws(HostFailure) {
         try NodeDirectory(folder.node(node)).removeContainerLogs()
       } catch {

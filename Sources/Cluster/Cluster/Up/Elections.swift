@@ -53,6 +53,14 @@ struct Elections {
     leaders.first { $0.reconciler == reconciler }?.identity
   }
 
+  /// The identity of each candidate, with the elections that it leads.
+  var summaries: [(identity: String, state: String)] {
+    let led = Dictionary(grouping: leaders, by: \.identity)
+    return Set(candidates.map(\.identity)).sorted().map {
+      ($0, ClusterStatus.state(leading: led[$0]?.map(\.reconciler) ?? []))
+    }
+  }
+
   static func identity(_ component: ClusterComponent, _ process: ProcessStatus) -> String {
     "\(component.role.rawValue)-\(process.pid)"
   }

@@ -72,6 +72,9 @@ public struct AgentFlags {
       "api-servers", .repeated,
       help: "comma-separated HOST:PORT addresses of API servers; required for service account "
         + "tokens and events")
+    flags.declare(
+      "api-server-optional", .boolean,
+      help: "start pods with an empty service account token while no API server responds")
     flags.declare("api-cacert", .text, help: "PEM CA bundle for verifying the API servers")
     flags.declare(
       "api-cert", .text,
@@ -178,6 +181,7 @@ public struct AgentFlags {
     configuration.deletedVolumeRetention = values.duration("deleted-volume-retention")
     try NodeFlags(values: values).apply(to: &configuration)
     configuration.leaseSeconds = try leaseSeconds()
+    configuration.isAPIServerOptional = values.boolean("api-server-optional")
     configuration.agentPort = try agentPort()
     configuration.apiServers = try values.apiAccess(servers: "api-servers").map {
       APIServers($0.endpoints, settings: $0.settings)

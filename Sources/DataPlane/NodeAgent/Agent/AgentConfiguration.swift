@@ -40,6 +40,8 @@ public struct AgentConfiguration: Sendable {
   public var runtimeHandlers = RuntimeHandlers.wellKnown
   /// Without them pods get no tokens, and no Events are written.
   public var apiServers: APIServers?
+  /// Whether pods start with an empty service account token while no API server responds.
+  public var isAPIServerOptional = false
   /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
   public var leaseSeconds: Int64 = 10
 

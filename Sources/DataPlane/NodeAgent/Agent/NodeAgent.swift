@@ -70,6 +70,7 @@ public final class NodeAgent {
     agent.network = configuration.network
     agent.eviction = configuration.eviction
     agent.leaseSeconds = configuration.leaseSeconds
+    agent.isAPIServerOptional = configuration.isAPIServerOptional
     agent.runtime = configuration.runtime
     agent.allowsHostProcesses = configuration.allowsHostProcesses
     agent.securityModules = Self.prepareSecurityModules(logger: logger)

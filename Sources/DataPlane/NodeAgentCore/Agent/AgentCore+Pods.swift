@@ -128,7 +128,8 @@ extension AgentCore {
     if pods[uid]?.isStarting == false { starts.leave(uid) }
     let node = AgentPod.Surroundings(
       planner: planner, reading: reading, rejection: rejection, hasStore: session.isMarked,
-      isStranded: firstContact == .overdue, holdsBack: starts.holdsBack(uid),
+      isStranded: firstContact == .overdue, isAPIServerOptional: configuration.isAPIServerOptional,
+      holdsBack: starts.holdsBack(uid),
       usableVolumes: volumes.usable)
     var effects: [PodPlanner.Effect] = []
     withSupplies(of: uid, &turn) { pod, look in effects = pod.plan(in: node, &look) }

@@ -20,6 +20,8 @@ public struct AgentCore: Core, Sendable {
     public var backoff: RestartBackoff
     /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
     public var leaseSeconds: Int64 = 10
+    /// Whether pods start with an empty service account token while no API server responds.
+    public var isAPIServerOptional = false
     /// What changes within this time is written once.
     public var reportDelay = Duration.milliseconds(30)
     /// How long the report of a pod that only begins waits for its containers to run.

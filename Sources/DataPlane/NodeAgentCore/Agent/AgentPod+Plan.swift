@@ -13,6 +13,7 @@ extension AgentPod {
     let hasStore: Bool
     /// The agent has waited in vain for the store since its start.
     let isStranded: Bool
+    let isAPIServerOptional: Bool
     /// The pod waits in the `StartQueue`. Only its images are fetched meanwhile.
     let holdsBack: Bool
     /// The orders for the CSI volumes that pods may mount, by name.
@@ -20,6 +21,7 @@ extension AgentPod {
   }
 
   mutating func plan(in node: Surroundings, _ turn: inout PrerequisiteStep) -> [PodPlanner.Effect] {
+    supplies.isAPIServerOptional = node.isAPIServerOptional
     supplies.defersAPIAccess =
       node.isStranded && sources == nil && record?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true

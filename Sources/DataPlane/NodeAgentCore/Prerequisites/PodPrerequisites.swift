@@ -12,6 +12,8 @@ struct PodPrerequisites: Sendable {
   var host = HostPrerequisites()
   /// The pod begins without the token and the certificates for the API server, and gets them later.
   var defersAPIAccess = false
+  /// Whether the pod starts with an empty token for the API server if none can be requested.
+  var isAPIServerOptional = false
   private var images: [String: ImagePrerequisite] = [:]
   private var tokens: [TokenRequest: TokenPrerequisite] = [:]
   /// The NFS and CSI volumes by their mount points.
@@ -76,12 +78,13 @@ struct PodPrerequisites: Sendable {
     let isRefresh = ground(orders: orders) != nil
     let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &turn)
     if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
-      isRefresh || defersAPIAccess || tokens.values.allSatisfy({ $0.text != nil })
+      case let texts = tokenTexts(isRefresh: isRefresh),
+      isRefresh || defersAPIAccess || texts.count == tokens.count
     {
       do throws(PodError) {
         contents = .success(
           try setup.volumes.contents(
-            sources: sources.files, tokens: tokens.compactMapValues(\.text),
+            sources: sources.files, tokens: texts,
             fields: setup.fields(for: reading), layers: layers, isRefresh: isRefresh,
             mayBeEmpty: defersAPIAccess))
       } catch {
@@ -91,6 +94,16 @@ struct PodPrerequisites: Sendable {
     }
     let files: VolumeContents? = if case .success(let files)? = contents { files } else { nil }
     host.build(setup, contents: files, &turn)
+  }
+
+  /// Returns the tokens that can be written. A refresh never replaces a token with an empty one.
+  private func tokenTexts(isRefresh: Bool) -> [TokenRequest: String] {
+    var texts = tokens.compactMapValues(\.text)
+    guard isAPIServerOptional, !isRefresh else { return texts }
+    for (request, token) in tokens where request.audience.isEmpty && token.retries.cause != nil {
+      texts[request] = token.text ?? ""
+    }
+    return texts
   }
 
   /// The start of the keys of `images` that are volumes. No container can have such a name.

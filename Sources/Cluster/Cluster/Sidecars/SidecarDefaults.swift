@@ -1,0 +1,63 @@
+import Base
+public import CommandKit
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// The default flags of a component that the user starts beside a `keelson store up`.
+public enum SidecarDefaults {
+  /// These flags show that the user configures the component, or that it needs no store.
+  private static let manualFlags = [
+    "endpoints", "cacert", "cert", "key", "dir", "hollow", "table", "cleanup",
+  ]
+  /// Several replicas may run, and each finds a free port. No supervisor restarts them.
+  private static let supervisedFlags = ["metrics-address", "lease-file", "cold-standby"]
+
+  /// Returns the command's arguments, preceded by the defaults that they do not override.
+  public static func arguments(of command: Command, _ arguments: [String]) throws -> [String] {
+    // The agent would read the cluster's directory as its own --dir.
+    let environment = environmentVariables().filter { $0.key != "KEELSON_DIR" }
+    let folder = try ClusterDirectory(ClusterDirectory.defaultPath)
+    guard case .arguments(let declare, _) = command.syntax, case let flags = declare(),
+      let values = try? flags.parse(arguments, environment: environment),
+      let store = try? ClusterPlan.read(folder), store.isStoreOnly
+    else { return arguments }
+    func isGiven(_ name: String) -> Bool {
+      flags.flags.contains { $0.name == name } && values.isGiven(name)
+    }
+    let node = isGiven("node") ? values.text("node") : nil
+    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true else {
+      return arguments
+    }
+    let role = ClusterComponent.Role(rawValue: command.name)
+    let plan = try SidecarPlan(store: store, folder: folder)
+      .prepare(node: node, needsNetwork: role == nil)
+    let rows = try ClusterCommands(plan, folder: folder).table.rows.filter {
+      $0.arguments.dropFirst().first == command.name
+    }
+    guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
+      throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
+    }
+    if role == nil { try record(row.name, in: folder) }
+    var defaults = command.name == "agent" ? ["--api-server-optional"] : []
+    var isKept = true
+    for word in row.arguments.dropFirst(2) {
+      if let flag = word.removingPrefix("--") {
+        let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
+        isKept = !isGiven(name) && !(role != nil && supervisedFlags.contains(name))
+      }
+      if isKept { defaults.append(word) }
+    }
+    return defaults + arguments
+  }
+
+  /// Records this process for `keelson status` and `keelson store down`.
+  private static func record(_ name: String, in folder: ClusterDirectory) throws {
+    if let other = try ClusterProcesses(folder: folder).process(name) {
+      throw CommandError(
+        "\(name) is already running beside the store in \(folder.path), with PID \(other.pid)")
+    }
+    guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
+    try Files.replace(folder.identity(of: name), with: own.line)
+  }
+}

@@ -1,0 +1,81 @@
+import Base
+import CommandKit
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// The cluster that the sidecars beside a `keelson store up` form.
+///
+/// The first sidecar records it as a separate `ClusterPlan`. So all sidecars get the addresses and
+/// certificates that `keelson up` would give them, and `keelson store down` finds what they made.
+struct SidecarPlan {
+  /// The plan of `cluster.json`, which has only the members.
+  let store: ClusterPlan
+  let folder: ClusterDirectory
+
+  private var file: String { folder.run + "/sidecars.json" }
+
+  /// Returns the recorded plan, or nil if no sidecar has started since the store did.
+  func read() -> ClusterPlan? {
+    guard store.isStoreOnly else { return nil }
+    return try? ClusterPlan(decoding: Files.read(file))
+  }
+
+  /// Records the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
+  /// creates the cluster network if the host allows that.
+  func prepare(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
+    let lock = try Files.open(file + ".lock", [.write, .create], mode: 0o600)
+    try lock.lock()
+    let recorded = read()
+    var plan = recorded ?? initialPlan
+    if let node = node ?? (needsNetwork && plan.nodes.isEmpty ? ClusterPlan.nodeName(0) : nil),
+      !plan.nodes.contains(node)
+    {
+      plan.nodes.append(node)
+    }
+    // A sidecar stays in the network namespace in which it was started.
+    plan.network.hostNodeCount = max(1, plan.nodes.count)
+    func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
+    if needsNetwork {
+      let stands = try recorded?.activeNetwork(in: folder)?.stands() == true
+      try NetworkPlanning(
+        folder: folder, options: .none(), earlier: stands ? recorded : store, steps: Steps()
+      ).settle(&plan, record: record)
+      HostFirewall(plan: plan, directory: folder).synchronize(steps: Steps())
+    } else {
+      try record(plan)
+    }
+    _ = try CertificateUpkeep(plan: plan, folder: folder).run()
+    try lock.unlock()
+    return plan
+  }
+
+  private var initialPlan: ClusterPlan {
+    var plan = store
+    plan.activateAll()
+    if store.isStandaloneStore { plan.nodeSettings.runtime = NodeDirectory.defaultRuntime }
+    plan.hasStaticPods = false
+    plan.nodes = Array(plan.nodes.prefix(1))
+    plan.apiServers = [
+      plan.apiServers.first ?? ClusterAPIServer(number: 1, port: ClusterAPIServer.defaultPort(1))
+    ]
+    plan.components = ClusterComponent.Role.allCases.map {
+      ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
+    }
+    // An assumption for the controller manager, until a sidecar tries to create the network.
+    plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
+    return plan
+  }
+
+  /// Stops the node's sidecars, the API server and the pods, and removes the network.
+  func remove(steps: Steps) throws {
+    guard var plan = read() else { return }
+    plan.members = []
+    if !plan.nodes.isEmpty {
+      let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
+      try stop.stopProcesses()
+      try stop.stopStore()
+    }
+    try Files.remove(file)
+  }
+}

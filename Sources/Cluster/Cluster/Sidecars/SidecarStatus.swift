@@ -1,0 +1,73 @@
+import Base
+import CommandKit
+import EtcdAPI
+import Linux
+import StoreClient
+
+/// The rows of `keelson status` for the sidecars beside a `keelson store up`.
+struct SidecarStatus {
+  let store: ClusterPlan
+  let folder: ClusterDirectory
+
+  private static let reconcilers: Bytes = "/reconcilers/"
+  /// Each request skips the markers of one reconciler.
+  private static let requestsMax = 200
+
+  /// Returns the node's sidecars and the API server, if they were started on this host.
+  func localRows() throws -> [[String]] {
+    guard let plan = SidecarPlan(store: store, folder: folder).read() else { return [] }
+    let processes = try ClusterProcesses(folder: folder)
+    let names =
+      plan.apiServers.map(\.name) + plan.nodes
+      + (plan.activeNetwork(in: folder)?.daemons ?? []).map(\.name)
+    return try names.filter { Files.exists(folder.identity(of: $0)) }.map { name in
+      let process = try processes.process(name)
+      let label = plan.nodes.contains(name) ? "agent \(name)" : name
+      return ClusterStatus.row(label, process, process == nil ? "not running" : "running")
+    }
+  }
+
+  /// Returns the candidates of all elections, on any host.
+  static func electionRows(_ client: StoreClient) async throws(StoreError) -> [[String]] {
+    var rows = try await Elections.read(client).summaries.map { [printable($0), "-", "-", $1] }
+    var elections: [Bytes: [KeyValue]] = [:]
+    var request = RangeRequest(prefix: reconcilers)
+    (request.limit, request.keysOnly) = (100, true)
+    for _ in 0..<requestsMax {
+      let page = try await client.range(request)
+      for owner in Set(page.kvs.compactMap { owner(of: $0.key, under: "election") }) {
+        let prefix = Bytes(joining: [owner, "election/"])
+        elections[owner] = try await client.range(RangeRequest(prefix: prefix)).kvs
+      }
+      guard page.more, let last = page.kvs.last?.key else { break }
+      let markers = owner(of: last, under: "keys").map { Bytes(joining: [$0, "keys/"]) }
+      request.key = markers.map(KeyRanges.end(ofPrefix:)) ?? Bytes(last.array + [0])
+    }
+    for (owner, candidates) in elections.sorted(by: { $0.key < $1.key }) {
+      let parts = owner.text.split(byte: "/").dropFirst()
+      let actual = (parts.first ?? "").replacing(bytes: "%2F", with: "/")
+      let name = "reconcile " + actual + parts.dropFirst(2).map { $0 + "/" }.joined()
+      for (place, key) in candidates.sorted(by: { $0.createRevision < $1.createRevision })
+        .enumerated()
+      {
+        let state = "\(place == 0 ? "leader" : "standby"), \(printable(key.value.text))"
+        rows.append([printable(name), "-", "-", state])
+      }
+    }
+    return rows
+  }
+
+  /// Returns the state prefix of the reconciler, or of its host, that has `key` in this directory.
+  private static func owner(of key: Bytes, under directory: Bytes) -> Bytes? {
+    let parts = key.array.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+      .map { Bytes(Array($0)) }
+    let depth = parts.count > 3 && parts[3] == "hosts" ? 5 : 3
+    guard parts.count > depth + 1, parts[depth] == directory else { return nil }
+    return key.prefix(parts[..<depth].reduce(0) { $0 + $1.count + 1 })
+  }
+
+  /// Whoever can write an election key chooses its text.
+  private static func printable(_ text: String) -> String {
+    text.unicodeScalars.allSatisfy(GoText.isPrintable) ? text : GoText.quoted(text)
+  }
+}
