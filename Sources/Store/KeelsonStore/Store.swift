@@ -71,7 +71,8 @@ public final class Store: Sendable {
   }
 
   /// Stops the reconcilers and releases the locks that use this client, waits for them, and closes
-  /// the connections. Requests that are in progress or made later fail with `cancelled`.
+  /// the connections. Requests that are in progress or made later fail with `cancelled`. Do not
+  /// call this while the same task holds a lock, because it would wait for itself.
   public func close() async {
     await activities.cancelAll()
     await client.close()

@@ -44,7 +44,7 @@ struct Leaf {
   static func all(of plan: ClusterPlan, in folder: ClusterDirectory, withAddOns: Bool = true)
     -> [Leaf]
   {
-    if let sidecars = SidecarPlan(store: plan, folder: folder).read() {
+    if let sidecars = SidecarPlan(store: plan, directory: folder).read() {
       return all(of: sidecars, in: folder, withAddOns: false)
     }
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []

@@ -17,28 +17,27 @@ public enum SidecarDefaults {
   public static func arguments(of command: Command, _ arguments: [String]) throws -> [String] {
     // The agent would read the cluster's directory as its own --dir.
     let environment = environmentVariables().filter { $0.key != "KEELSON_DIR" }
-    let folder = try ClusterDirectory(ClusterDirectory.defaultPath)
     guard case .arguments(let declare, _) = command.syntax, case let flags = declare(),
-      let values = try? flags.parse(arguments, environment: environment),
-      let store = try? ClusterPlan.read(folder), store.isStoreOnly
+      let values = try? flags.parse(arguments, environment: environment)
     else { return arguments }
     func isGiven(_ name: String) -> Bool {
       flags.flags.contains { $0.name == name } && values.isGiven(name)
     }
     let node = isGiven("node") ? values.text("node") : nil
-    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true else {
-      return arguments
-    }
+    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true,
+      let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
+      let store = try? ClusterPlan.read(directory), store.isStoreOnly
+    else { return arguments }
     let role = ClusterComponent.Role(rawValue: command.name)
-    let plan = try SidecarPlan(store: store, folder: folder)
+    let plan = try SidecarPlan(store: store, directory: directory)
       .prepare(node: node, needsNetwork: role == nil)
-    let rows = try ClusterCommands(plan, folder: folder).table.rows.filter {
+    let rows = try ClusterCommands(plan, folder: directory).table.rows.filter {
       $0.arguments.dropFirst().first == command.name
     }
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
-    if role == nil { try record(row.name, in: folder) }
+    if role == nil { try record(row.name, in: directory) }
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var isKept = true
     for word in row.arguments.dropFirst(2) {
@@ -52,12 +51,12 @@ public enum SidecarDefaults {
   }
 
   /// Records this process for `keelson status` and `keelson store down`.
-  private static func record(_ name: String, in folder: ClusterDirectory) throws {
-    if let other = try ClusterProcesses(folder: folder).process(name) {
+  private static func record(_ name: String, in directory: ClusterDirectory) throws {
+    if let other = try ClusterProcesses(folder: directory).process(name) {
       throw CommandError(
-        "\(name) is already running beside the store in \(folder.path), with PID \(other.pid)")
+        "\(name) is already running beside the store in \(directory.path), with PID \(other.pid)")
     }
     guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
-    try Files.replace(folder.identity(of: name), with: own.line)
+    try Files.replace(directory.identity(of: name), with: own.line)
   }
 }

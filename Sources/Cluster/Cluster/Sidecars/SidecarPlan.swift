@@ -11,9 +11,9 @@ import NodeAgentCore
 struct SidecarPlan {
   /// The plan of `cluster.json`, which has only the members.
   let store: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
-  private var file: String { folder.run + "/sidecars.json" }
+  private var file: String { directory.run + "/sidecars.json" }
 
   /// Returns the recorded plan, or nil if no sidecar has started since the store did.
   func read() -> ClusterPlan? {
@@ -37,15 +37,15 @@ struct SidecarPlan {
     plan.network.hostNodeCount = max(1, plan.nodes.count)
     func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
     if needsNetwork {
-      let stands = try recorded?.activeNetwork(in: folder)?.stands() == true
+      let stands = try recorded?.activeNetwork(in: directory)?.stands() == true
       try NetworkPlanning(
-        folder: folder, options: .none(), earlier: stands ? recorded : store, steps: Steps()
+        folder: directory, options: .none(), earlier: stands ? recorded : store, steps: Steps()
       ).settle(&plan, record: record)
-      HostFirewall(plan: plan, directory: folder).synchronize(steps: Steps())
+      HostFirewall(plan: plan, directory: directory).synchronize(steps: Steps())
     } else {
       try record(plan)
     }
-    _ = try CertificateUpkeep(plan: plan, folder: folder).run()
+    _ = try CertificateUpkeep(plan: plan, folder: directory).run()
     try lock.unlock()
     return plan
   }
@@ -72,7 +72,7 @@ struct SidecarPlan {
     guard var plan = read() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
-      let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
+      let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
     }

@@ -7,7 +7,7 @@ import StoreClient
 /// The rows of `keelson status` for the sidecars beside a `keelson store up`.
 struct SidecarStatus {
   let store: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
   private static let reconcilers: Bytes = "/reconcilers/"
   /// Each request skips the markers of one reconciler.
@@ -15,12 +15,12 @@ struct SidecarStatus {
 
   /// Returns the node's sidecars and the API server, if they were started on this host.
   func localRows() throws -> [[String]] {
-    guard let plan = SidecarPlan(store: store, folder: folder).read() else { return [] }
-    let processes = try ClusterProcesses(folder: folder)
+    guard let plan = SidecarPlan(store: store, directory: directory).read() else { return [] }
+    let processes = try ClusterProcesses(folder: directory)
     let names =
       plan.apiServers.map(\.name) + plan.nodes
-      + (plan.activeNetwork(in: folder)?.daemons ?? []).map(\.name)
-    return try names.filter { Files.exists(folder.identity(of: $0)) }.map { name in
+      + (plan.activeNetwork(in: directory)?.daemons ?? []).map(\.name)
+    return try names.filter { Files.exists(directory.identity(of: $0)) }.map { name in
       let process = try processes.process(name)
       let label = plan.nodes.contains(name) ? "agent \(name)" : name
       return ClusterStatus.row(label, process, process == nil ? "not running" : "running")
@@ -58,11 +58,11 @@ struct SidecarStatus {
   }
 
   /// Returns the state prefix of the reconciler, or of its host, that has `key` in this directory.
-  private static func owner(of key: Bytes, under directory: Bytes) -> Bytes? {
+  private static func owner(of key: Bytes, under name: Bytes) -> Bytes? {
     let parts = key.array.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       .map { Bytes(Array($0)) }
     let depth = parts.count > 3 && parts[3] == "hosts" ? 5 : 3
-    guard parts.count > depth + 1, parts[depth] == directory else { return nil }
+    guard parts.count > depth + 1, parts[depth] == name else { return nil }
     return key.prefix(parts[..<depth].reduce(0) { $0 + $1.count + 1 })
   }
 

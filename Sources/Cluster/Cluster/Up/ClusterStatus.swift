@@ -137,7 +137,7 @@ struct ClusterStatus {
     view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
       ($0.name, try processes.process($0.name))
     }
-    view.sidecars = try SidecarStatus(store: plan, folder: folder).localRows() + stored.sidecars
+    view.sidecars = try SidecarStatus(store: plan, directory: folder).localRows() + stored.sidecars
     return view
   }
 

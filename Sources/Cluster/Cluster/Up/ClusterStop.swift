@@ -28,7 +28,7 @@ struct ClusterStop {
       steps.done("supervisor", "stopped")
     }
     guard plan.isStoreOnly else { return try stopProcesses() }
-    try SidecarPlan(store: plan, folder: folder).remove(steps: steps)
+    try SidecarPlan(store: plan, directory: folder).remove(steps: steps)
   }
 
   /// Stops the pods and every process except the supervisor and the members.

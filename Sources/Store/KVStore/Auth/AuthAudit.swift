@@ -5,7 +5,7 @@ import Protobuf
 /// A description of a change of users, roles or the enabled state, for the log. It never contains
 /// a password or a hash.
 public struct AuthAudit: Hashable, Sendable {
-  /// What happened, such as "added a user".
+  /// The change, such as "added a user".
   public let action: String
   public private(set) var user: String?
   public private(set) var role: String?
