@@ -24,6 +24,12 @@ import Testing
     #expect(Simulation.run(seed: 4125).violations == [])
   }
 
+  /// A read once missed damage in a file that was mapped while its snapshot was received.
+  @Test(arguments: [UInt64(1549), 2080, 2116])
+  func `detect damage to the files of a snapshot`(seed: UInt64) {
+    #expect(Simulation.run(seed: seed).violations == [])
+  }
+
   @Test func `keep every promise while they are replaced`() {
     let rolledBack = (UInt64(1)...30).first { seed in
       let report = Simulation.runReplacingMembers(seed: seed)

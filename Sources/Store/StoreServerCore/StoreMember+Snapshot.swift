@@ -266,7 +266,6 @@ extension StoreMember {
     restartRanges()
     // Watches go on in the new state, without a gap or not at all.
     swap(&installed, &keySpace)
-    keySpace.adoptDamageFlag(of: installed)
     hashCheck.invalidate(before: snapshot.last.index)
     keySpace.adoptWatches(of: &installed)
     keySpace.counters = installed.counters
@@ -286,6 +285,7 @@ extension StoreMember {
   private mutating func restore(_ manifest: CheckpointManifest) throws(KVFormatError) -> KeySpace {
     var restoration = try KeySpaceRestoration(
       manifest: manifest.state, configuration: configuration.keySpace)
+    restoration.shareDamageReports(with: keySpace)
     while let id = restoration.next {
       switch snapshots.collected[id] {
       case .bytes(let bytes): try restoration.add(bytes)

@@ -42,6 +42,13 @@ public struct KeySpaceRestoration: ~Copyable {
     }
   }
 
+  /// Shares damage reports with the key space that is replaced, whose segments open reads still
+  /// refer to. A mapped segment keeps the flag that it was added with, so call this first.
+  public mutating func shareDamageReports(with replaced: borrowing KeySpace) {
+    precondition(added == 0, "no segment has been added")
+    space.log.damage = replaced.log.damage
+  }
+
   /// The segments that a manifest names, in the order in which they are to be added.
   public static func segments(of manifest: Bytes) throws(KVFormatError) -> [SegmentID] {
     try Manifest(decoding: manifest).segments

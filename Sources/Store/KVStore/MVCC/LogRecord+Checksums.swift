@@ -84,9 +84,4 @@ extension KeySpace {
   /// The segment in which a read found damage. Once this is set, the key space and all output since
   /// the previous check of this property must be discarded.
   public var damagedSegment: SegmentID? { log.damage.segment }
-
-  /// Shares damage reports with a replaced key space, whose segments open reads still refer to.
-  public mutating func adoptDamageFlag(of other: borrowing KeySpace) {
-    log.damage = other.log.damage
-  }
 }
