@@ -31,6 +31,10 @@ public struct LinearizabilityChecker {
   private var unknown: [Int] = []
   /// What anybody saw of a revision: the keys that it wrote, nil for a deletion.
   private var evidence: [Int64: [(key: Bytes, value: Bytes?)]] = [:]
+  /// The keys that each revision is known to have put, even if nobody saw the value.
+  private var putKeys: [Int64: Set<Bytes>] = [:]
+  /// For each key and revision that wrote it, the latest revision at which it was still unchanged.
+  private var unchangedUntil: [Bytes: [Int64: Int64]] = [:]
   private var last: Int64 = 1
   private var result = Result()
 
@@ -67,6 +71,13 @@ public struct LinearizabilityChecker {
     case (.range(let request), .range(let answer)):
       let read = request.revision > 0 ? request.revision : revision
       readers[read, default: []].append(index)
+      for kv in answer.kvs {
+        let known = unchangedUntil[kv.key]?[kv.modRevision] ?? 0
+        unchangedUntil[kv.key, default: [:]][kv.modRevision] = max(known, read)
+        for made in [kv.createRevision, kv.modRevision] {
+          putKeys[made, default: []].insert(kv.key)
+        }
+      }
       for kv in answer.kvs where !request.keysOnly {
         evidence[kv.modRevision, default: []].append((kv.key, kv.value))
         last = max(last, kv.modRevision)
@@ -140,7 +151,10 @@ public struct LinearizabilityChecker {
       guard let failure else { continue }
       if revision >= deepest.revision { deepest = (revision, failure) }
       guard backtrack(&state, &used, &choices) else {
-        result.violations.append("no order explains it: \(deepest.reason)")
+        let verdict =
+          result.steps > Self.stepsMax
+          ? "undecided after \(Self.stepsMax) steps" : "no order explains it"
+        result.violations.append("\(verdict): \(deepest.reason)")
         return
       }
     }
@@ -205,13 +219,26 @@ public struct LinearizabilityChecker {
       guard times.floor(at: operation.began) < revision else { continue }
       var trial = state
       let events = trial.apply(operation.request).events
-      if trial.revision == revision, agrees(events, at: revision) { list.append(.operation(index)) }
+      if trial.revision == revision, isPossible(events, at: revision) {
+        list.append(.operation(index))
+      }
     }
     for lease in state.leases {
       var trial = state
-      if agrees(trial.endLease(lease), at: revision) { list.append(.leaseEnd(lease)) }
+      if isPossible(trial.endLease(lease), at: revision) { list.append(.leaseEnd(lease)) }
     }
     return list
+  }
+
+  /// Whether reads allow these events. A hung disk leaves many writes without a response, and
+  /// rejecting them early keeps the search within its bound.
+  private func isPossible(_ events: [Event], at revision: Int64) -> Bool {
+    let put = Set(events.filter { $0.type == .put }.compactMap(\.kv?.key))
+    let changesStableKey = events.compactMap(\.kv?.key).contains { key in
+      unchangedUntil[key]?.contains { $0.key < revision && revision <= $0.value } == true
+    }
+    return put.isSuperset(of: putKeys[revision] ?? []) && !changesStableKey
+      && agrees(events, at: revision)
   }
 
   private func agrees(_ events: [Event], at revision: Int64) -> Bool {
