@@ -317,6 +317,13 @@ import Testing
     #expect(simulation.record("all").batchKeys == 2)
   }
 
+  @Test func `removes the keys of an earlier mode without running the program`() {
+    simulation.store.set("/a/old", "OLD")
+    simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
+    simulation.run()
+    #expect(simulation.log == [] && Array(simulation.actual.keys) == ["all"])
+  }
+
   @Test func `is not starved by constant changes`() {
     for number in 1...200 {
       simulation.desire("a", "\(number)")

@@ -40,7 +40,12 @@ struct Program {
           specification, run, gracePeriod: gracePeriod, sessions: sessions, loop: loop, completion
         ).cancel
       } catch {
-        completion(.failed(reason: "cannot run \(specification.path): \(error)"))
+        let lacksInterpreter = error == .notFound && Files.exists(specification.path)
+        let reason =
+          lacksInterpreter
+          ? "the interpreter in its #! line does not exist; check for Windows line endings"
+          : "\(error)"
+        completion(.failed(reason: "cannot run \(specification.path): \(reason)"))
         return {}
       }
     }

@@ -127,6 +127,8 @@ extension PrefixReconciler {
     guard let job = jobs[key], case .candidate(_, let created) = candidacy else {
       preconditionFailure("only the leader starts runs")
     }
+    // The program of a batch would take the empty input of a deletion for an empty prefix.
+    if configuration.keys.isBatch, job.desired == nil { return delete(key, job) }
     convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)
     emit(
