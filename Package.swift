@@ -297,7 +297,7 @@ let table = [
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
-      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore",
+      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore", "StoreCommands",
     ]),
 
   Row(

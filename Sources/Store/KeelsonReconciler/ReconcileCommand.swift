@@ -111,7 +111,10 @@ package enum ReconcileCommand {
     // Usage errors are reported before the search for a store, which may take a second.
     _ = try options.configuration()
     let store = try values.connection()
-    if let notice = store.notice { try? StandardStream.error.write(Bytes(notice + "\n")) }
+    let missing = values.isGiven("endpoints") ? nil : LocalStore.missingNotice(on: .process)
+    if let notice = store.notice ?? missing {
+      try? StandardStream.error.write(Bytes(notice + "\n"))
+    }
     var process: ReconcilerProcess?
     var failure: Store.Failure?
     // The signals must be blocked before any other thread starts.

@@ -60,6 +60,16 @@ public struct LocalStore: Hashable, Sendable {
     }
   }
 
+  /// Returns a warning for a process that waits for its store, if the host has none. The process
+  /// has no certificate, so it cannot use a store that `keelson store up` creates later.
+  public static func missingNotice(on host: Host) -> String? {
+    guard !Files.exists(host.clientFilePath), let isListening = host.isListening,
+      !(memberPorts + (host.hasChosenDirectory ? [] : [serverPort])).contains(where: isListening)
+    else { return nil }
+    return "Warning: there is no store in \(Files.folder(of: host.clientFilePath)). Run "
+      + "'keelson store up' first, and then start this command again."
+  }
+
   private static func firstListeningPort(within timeout: Duration, _ isListening: (UInt16) -> Bool)
     -> UInt16?
   {

@@ -49,6 +49,7 @@ class Sidecars(unittest.TestCase):
         if PROXY_FLAGS:
             self.assertIn("10.96.0.80:80", lab.run(supplies.need("ipvsadm", "ipvsadm"), "-Ln").stdout)
         self.assertIn("already running", self.keelson("agent", check=False).stderr)
+        self.assertIn("belongs to the node n1", self.keelson("proxy", "--node=other", check=False).stderr)
         self.keelson("store", "down")
         self.assertEqual([self.sidecars[name].wait(60) for name in ("agent", "proxy", "dns")], [0, 0, 0])
         # Without its directory, the final `down` cannot clean up what is left.

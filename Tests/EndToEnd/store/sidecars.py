@@ -218,6 +218,25 @@ class Sidecars(unittest.TestCase):
         self.assertEqual(len(user.entries("/registry/replicasets/")), 1)
         self.assertEqual([sidecar.poll() for sidecar in sidecars], [None] * len(commands))
 
+    def test_a_default_pod_starts_and_status_reports_a_stopped_agent(self):
+        user = self.user
+        agent, *_ = (user.start(name) for name in ("agent", "scheduler", "controller-manager"))
+        manifest = json.dumps(DEPLOYMENT).replace('"image": "nginx"', '"image": "none", "command": ["sleep", "600"]')
+        user.keelson("apply", "-f", "-", input=manifest)
+        until(lambda: user.store("diff").stdout.count(" Running ") == 2, "two running pods")
+        self.assertRegex(user.keelson("status").stdout, rf"agent n1 +{agent.pid} .* running")
+        agent.kill()
+        agent.wait()
+        status = user.keelson("status", check=False)
+        self.assertEqual(status.returncode, 1)
+        self.assertIn("the sidecar n1 is not running", status.stdout)
+
+    def test_a_sidecar_without_a_store_says_so(self):
+        self.user.store("down", "--purge")
+        for command in ["scheduler"], ["reconcile", "--desired=/d/", "--actual=/a/", "--", "cat"]:
+            sidecar = self.user.start(*command)
+            until(lambda sidecar=sidecar: "Run 'keelson store up' first" in sidecar.log(), "the warning")
+
     def test_copies_of_one_reconciler_elect_a_leader_and_others_act_too(self):
         user = self.user
         copies = [user.start("controller-manager", "--only", "deployment") for _ in range(2)]

@@ -3,6 +3,7 @@ public import CommandKit
 import Linux
 import NodeAgent
 import NodeAgentCore
+import StoreCommands
 
 /// The default flags of a component that the user starts beside a `keelson store up`.
 public enum SidecarDefaults {
@@ -24,13 +25,20 @@ public enum SidecarDefaults {
       flags.flags.contains { $0.name == name } && values.isGiven(name)
     }
     let node = isGiven("node") ? values.text("node") : nil
-    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true,
-      let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
+    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true else {
+      return arguments
+    }
+    if let notice = LocalStore.missingNotice(on: .process) { complain(notice) }
+    guard let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
       let store = try? ClusterPlan.read(directory), store.isStoreOnly
     else { return arguments }
     let role = ClusterComponent.Role(rawValue: command.name)
-    let plan = try SidecarPlan(store: store, directory: directory)
-      .prepare(node: node, needsNetwork: role == nil)
+    let sidecars = SidecarPlan(store: store, directory: directory)
+    let lock = try sidecars.lock()
+    if command.name == "proxy", let node, let first = sidecars.read()?.nodes.first, node != first {
+      throw CommandError("this host's proxy belongs to the node \(first); omit --node")
+    }
+    let plan = try sidecars.prepare(node: node, needsNetwork: role == nil)
     let rows = try ClusterCommands(plan, folder: directory).table.rows.filter {
       $0.arguments.dropFirst().first == command.name
     }
@@ -38,6 +46,7 @@ public enum SidecarDefaults {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
     if role == nil { try record(row.name, in: directory) }
+    try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var isKept = true
     for word in row.arguments.dropFirst(2) {

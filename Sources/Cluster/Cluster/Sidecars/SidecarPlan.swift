@@ -21,16 +21,22 @@ struct SidecarPlan {
     return try? ClusterPlan(decoding: Files.read(file))
   }
 
+  /// Waits for the lock that a sidecar holds from `prepare` until it has recorded its process.
+  func lock() throws -> FileDescriptor {
+    let lock = try Files.open(file + ".lock", [.write, .create], mode: 0o600)
+    try lock.lock()
+    return lock
+  }
+
   /// Records the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
   /// creates the cluster network if the host allows that.
   func prepare(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
-    let lock = try Files.open(file + ".lock", [.write, .create], mode: 0o600)
-    try lock.lock()
     let recorded = read()
     var plan = recorded ?? initialPlan
     if let node = node ?? (needsNetwork && plan.nodes.isEmpty ? ClusterPlan.nodeName(0) : nil),
       !plan.nodes.contains(node)
     {
+      try removeUnusedNode(from: &plan, for: node)
       plan.nodes.append(node)
     }
     // A sidecar stays in the network namespace in which it was started.
@@ -46,8 +52,22 @@ struct SidecarPlan {
       try record(plan)
     }
     _ = try CertificateUpkeep(plan: plan, folder: directory).run()
-    try lock.unlock()
     return plan
+  }
+
+  /// Removes the default node if no agent has run it, since the proxy and DNS serve the first node.
+  private func removeUnusedNode(from plan: inout ClusterPlan, for node: String) throws {
+    guard store.isStandaloneStore, let first = plan.nodes.first,
+      !Files.exists(directory.identity(of: first))
+    else { return }
+    let processes = try ClusterProcesses(folder: directory)
+    let daemons = plan.activeNetwork(in: directory)?.daemons ?? []
+    guard try daemons.allSatisfy({ try processes.process($0.name) == nil }) else {
+      throw CommandError(
+        "the proxy or DNS sidecar already runs for the node \(first); omit --node, or stop those "
+          + "sidecars and start the agent for \(node) first")
+    }
+    plan.nodes.removeFirst()
   }
 
   private var initialPlan: ClusterPlan {

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import EtcdAPI
 import Linux
@@ -14,16 +15,18 @@ struct SidecarStatus {
   private static let requestsMax = 200
 
   /// Returns the node's sidecars and the API server, if they were started on this host.
-  func localRows() throws -> [[String]] {
+  func local() throws -> [(sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?)] {
     guard let plan = SidecarPlan(store: store, directory: directory).read() else { return [] }
     let processes = try ClusterProcesses(folder: directory)
-    let names =
-      plan.apiServers.map(\.name) + plan.nodes
-      + (plan.activeNetwork(in: directory)?.daemons ?? []).map(\.name)
-    return try names.filter { Files.exists(directory.identity(of: $0)) }.map { name in
-      let process = try processes.process(name)
-      let label = plan.nodes.contains(name) ? "agent \(name)" : name
-      return ClusterStatus.row(label, process, process == nil ? "not running" : "running")
+    var sidecars: [ClusterSnapshot.Sidecar] =
+      plan.apiServers.map { .init($0.name, command: "apiserver", finding: .apiServerDown) }
+    sidecars += plan.nodes.map { .init($0, command: "agent --node \($0)", finding: .nodeAgentDown) }
+    for site in plan.activeNetwork(in: directory)?.sites ?? [] {
+      sidecars.append(.init(site.proxy.name, command: "proxy", finding: .proxyDown))
+      sidecars.append(.init(site.nameServer.name, command: "dns", finding: .dnsDown))
+    }
+    return try sidecars.filter { Files.exists(directory.identity(of: $0.name)) }.map {
+      ($0, try processes.process($0.name))
     }
   }
 

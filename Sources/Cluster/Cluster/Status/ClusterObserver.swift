@@ -59,6 +59,7 @@ struct ClusterObserver: Sendable {
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
     if plan.isStoreOnly { snapshot.startCommand = "keelson store up" }
+    snapshot.stoppedSidecars = status.stoppedSidecars
     return (status, ClusterHealth(snapshot))
   }
 

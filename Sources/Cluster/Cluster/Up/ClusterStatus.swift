@@ -25,6 +25,7 @@ struct ClusterStatus {
   var addOns: [(name: String, process: ProcessStatus?)] = []
   /// The rows of the processes that the user has started beside `keelson store up`.
   var sidecars: [[String]] = []
+  var stoppedSidecars: [ClusterSnapshot.Sidecar] = []
   /// Whether a linearizable read succeeded at any member.
   var reachesStore = false
 
@@ -137,8 +138,17 @@ struct ClusterStatus {
     view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
       ($0.name, try processes.process($0.name))
     }
-    view.sidecars = try SidecarStatus(store: plan, directory: folder).localRows() + stored.sidecars
+    try view.add(SidecarStatus(store: plan, directory: folder), elected: stored.sidecars)
     return view
+  }
+
+  private mutating func add(_ status: SidecarStatus, elected: [[String]]) throws {
+    for (sidecar, process) in try status.local() {
+      let label = sidecar.finding == .nodeAgentDown ? "agent \(sidecar.name)" : sidecar.name
+      sidecars.append(Self.row(label, process, process == nil ? "not running" : "running"))
+      if process == nil { stoppedSidecars.append(sidecar) }
+    }
+    sidecars += elected
   }
 
   private static func read(
