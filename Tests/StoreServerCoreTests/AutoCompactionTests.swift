@@ -319,7 +319,6 @@ private struct Ticking {
       let figures = try cluster.figures(id)
       #expect(figures.alarms == [])
       #expect(figures.sizeBytes - empty < 200 << 10)
-      #expect(figures.sizeInUseBytes - empty < 40 << 10)
     }
     #expect(largest - empty < 300 << 10)
     // The checkpoints' files went, too, as soon as nobody writes any more.

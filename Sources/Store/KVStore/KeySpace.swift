@@ -74,8 +74,6 @@ public struct KeySpace: ~Copyable {
 
   /// Bytes that the state takes, for Status and the quota: log segments and index.
   public var sizeBytes: UInt64 { UInt64(log.bytes + tree.bytesUsed) }
-  /// Bytes that remained if all history were compacted.
-  public var sizeInUseBytes: UInt64 { UInt64(log.bytesInUse + tree.bytesUsed) }
 
   public func hasAlarm(_ type: AlarmType) -> Bool {
     alarmMembers.contains { $0.alarm == type }

@@ -311,7 +311,7 @@ final class StoreMetrics: Sendable {
     gauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
       "Total size of the underlying database logically in use in bytes."
-    ) { Double($0.sizeInUseBytes) }
+    ) { Double($0.sizeBytes) }
     counter("etcd_mvcc_range_total", "Total number of ranges seen by this member.") {
       Double($0.ranges)
     }

@@ -28,9 +28,9 @@ public struct MemberStats: Sendable {
   /// A compaction has not yet given back all that it can.
   public var isCompacting: Bool
   public var keys: Int
-  /// Bytes of the revision log in memory, and of those that compaction could not drop.
+  /// The size of the data, its history and the index. It includes no space that a defragmentation
+  /// would release, so it is also etcd's size in use.
   public var sizeBytes: UInt64
-  public var sizeInUseBytes: UInt64
   public var quotaBytes: UInt64
   /// Raised alarms, ordered by member, then by kind.
   public var alarms: [AlarmMember]

@@ -39,7 +39,7 @@ extension StoreMember {
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
       isCompacting: keySpace.hasCompactionBegun, keys: keySpace.keyCount,
       sizeBytes: keySpace.sizeBytes,
-      sizeInUseBytes: keySpace.sizeInUseBytes, quotaBytes: configuration.limits.quotaBytes,
+      quotaBytes: configuration.limits.quotaBytes,
       alarms: keySpace.alarms, proposalsPending: pending.count,
       proposalsCommitted: counters.proposalsCommitted,
       proposalsApplied: counters.proposalsApplied, proposalsFailed: counters.proposalsFailed,

@@ -110,7 +110,7 @@ extension StoreMember {
     response.header = header
     response.version = configuration.version
     response.dbSize = Int64(clamping: keySpace.sizeBytes)
-    response.dbSizeInUse = Int64(clamping: keySpace.sizeInUseBytes)
+    response.dbSizeInUse = response.dbSize
     response.dbSizeQuota = Int64(clamping: configuration.limits.quotaBytes)
     response.leader = raft.leader?.value ?? 0
     response.raftIndex = raft.commitIndex.value

@@ -56,6 +56,17 @@ class Parity(Case):
         self.assertIn("NOSPACE", etcdctl([member], "alarm", "list").stdout)
         self.assertRegex(page(member, "/metrics")[1], r'etcd_debugging_server_alarms\{.*"NOSPACE"\} 1')
 
+    def test_history_is_in_use_until_it_is_compacted_as_on_etcd(self):
+        for member in self.serving("etcd", program=("etcd",))[0], self.single():
+            def in_use(member=member):
+                return ask([member], "endpoint", "status")[0]["Status"]["dbSizeInUse"]
+
+            for _ in range(4):
+                etcdctl([member], "put", "a", "x" * 100_000)
+            until(lambda: in_use() > 400_000, "the history to count")
+            etcdctl([member], "compact", "--physical", "5")
+            until(lambda member=member: etcdctl([member], "put", "b", "") and in_use() < 300_000, "the size to fall")
+
     def test_a_snapshot_keeps_a_bumped_revision(self):
         [first] = self.serving("a")
         etcdctl([first], "put", "a", "1")

@@ -29,11 +29,6 @@ struct RevisionLog: ~Copyable {
 
   var tail: Int { segments.count - 1 }
 
-  /// Bytes of records that are their key's newest: what a full compaction would leave.
-  var bytesInUse: Int {
-    bytes - segments.reduce(0) { $0 + $1.supersededBytes }
-  }
-
   // MARK: Reading
 
   func record(_ ordinal: UInt64) -> LogRecord? {
