@@ -13,6 +13,7 @@ extension ClientPort {
   /// etcd's metadata that makes a call fail while the member has no leader.
   private static let hasLeader: Bytes = "hasleader"
   private static let yes: Bytes = "true"
+  private static let clientVersion: Bytes = "client-api-version"
   /// The cache of identities is cleared at this size.
   private static let identitiesMax = 4_096
 
@@ -22,6 +23,7 @@ extension ClientPort {
   func open(
     _ method: Method, on origin: RequestOrigin, from peer: HTTPPeer, metadata: HeaderFields
   ) throws(EtcdStatus) {
+    owner?.metrics.requested(method, version: metadata[Self.clientVersion])
     if redirects(method) { throw Stall.ownDisk.status }
     if metadata[Self.hasLeader] == Self.yes {
       guard let owner, owner.hasLeader || expectsLeader(owner) else { throw .noLeader }

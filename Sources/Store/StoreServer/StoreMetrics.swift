@@ -17,6 +17,7 @@ final class StoreMetrics: Sendable {
   private let figures: StatsBox
   /// By `Method.rawValue`.
   private let startedCalls: [Counter]
+  private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
   private let succeededCalls: [Counter]
   private let receivedMessages: [Counter]
   /// The messages of streams. A successful unary call has sent one more.
@@ -47,6 +48,9 @@ final class StoreMetrics: Sendable {
   /// Unix seconds; 0 before the first one of this process.
   let lastCompaction: Gauge
 
+  /// The values of the label `client_api_version`. They are fixed, so that no client can add series.
+  private static let clientVersions = ["unknown", "3.4", "3.5", "3.6", "3.7"]
+
   private final class StatsBox: Sendable {
     private let figures: Mutex<MemberStats>
 
@@ -62,6 +66,14 @@ final class StoreMetrics: Sendable {
     self.registry = registry
     startedCalls = Self.counters(
       "grpc_server_started_total", "Total number of RPCs started on the server.", in: registry)
+    clientRequests = Self.clientVersions.map { version in
+      func counter(_ type: String) -> Counter {
+        registry.counter(
+          "etcd_server_client_requests_total", help: "Client requests.",
+          labels: ["client_api_version": version, "type": type])
+      }
+      return (Bytes(version), counter("unary"), counter("stream"))
+    }
     receivedMessages = Self.counters(
       "grpc_server_msg_received_total", "Request messages received.", in: registry)
     sentMessages = Self.counters(
@@ -116,7 +128,6 @@ final class StoreMetrics: Sendable {
     registerServerFigures()
     registerStoreFigures()
     registerOperationCounters()
-    registerClientRequests()
   }
 
   private func registerIdentity(member: NodeID, version: String) {
@@ -134,18 +145,6 @@ final class StoreMetrics: Sendable {
       help: "Which version is running. 1 for 'cluster_version' label with current cluster version",
       labels: ["cluster_version": cluster]
     ).set(1)
-  }
-
-  private func registerClientRequests() {
-    for type in ["unary", "stream"] {
-      let counters = zip(Method.allCases, startedCalls).filter {
-        (Self.type(of: $0.0) == "unary") == (type == "unary")
-      }.map(\.1)
-      registry.computedCounter(
-        "etcd_server_client_requests_total", help: "Client requests.",
-        labels: ["client_api_version": "unknown", "type": type]
-      ) { Double(counters.reduce(0) { $0 + $1.value }) }
-    }
   }
 
   /// The whole page, with the core's figures as of now.
@@ -178,6 +177,13 @@ final class StoreMetrics: Sendable {
   func noteClients(_ figures: HTTPServerMetrics) {
     receivedBytes.increment(by: figures.bytesReceived - receivedBytes.value)
     sentBytes.increment(by: figures.bytesSent - sentBytes.value)
+  }
+
+  /// Counts a request, even one that is then refused. etcd's Go client sends its `version`.
+  func requested(_ method: Method, version: Bytes?) {
+    let index = version.flatMap { version in clientRequests.firstIndex { $0.version == version } }
+    let (_, unary, stream) = clientRequests[index ?? 0]
+    (method.isStream || method.isServerStream ? stream : unary).increment()
   }
 
   /// Counts a call's beginning.

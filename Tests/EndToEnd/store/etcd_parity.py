@@ -84,13 +84,17 @@ class Parity(Case):
         for _ in range(3):
             etcdctl([member], "put", "a", "1")
         page(member, "/readyz")
+        for version in "3.6", "other":
+            page(member, "/v3/kv/range", b'{"key": "YQ=="}', {"Grpc-Metadata-client-api-version": version})
         metrics = page(member, "/metrics")[1]
         for line in [r'grpc_server_msg_received_total\{grpc_method="Put".* 3', r'grpc_server_msg_sent_total\{grpc_method="Put".* 3',
                      r'etcd_server_healthcheck\{name="linearizable_read",type="readyz"\} 1', r"etcd_network_known_peers\{.* 1",
                      r"etcd_server_apply_duration_seconds_count.* [1-9]\d*", r"etcd_server_range_duration_seconds_count [1-9]\d*",
                      r"etcd_disk_wal_write_duration_seconds_count [1-9]\d*", r'etcd_server_client_requests_total.*"unary"\} [1-9]\d*',
+                     r'etcd_server_client_requests_total\{client_api_version="3.6",type="unary"\} 1',
                      "etcd_server_snapshot_apply_in_progress_total 0"]:
             self.assertRegex(metrics, f"(?m)^{line}$")
+        self.assertNotIn('"other"', metrics)
 
     def socket(self, member, **options):
         socket = websocket.create_connection(member.client.replace("http", "ws") + "/v3/watch", timeout=30, **options)
