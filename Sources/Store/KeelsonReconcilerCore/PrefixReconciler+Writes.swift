@@ -1,0 +1,127 @@
+import Base
+import EtcdAPI
+import Informers
+
+/// The transactions that store the marker and the result of a job.
+extension PrefixReconciler {
+  /// The most bytes of an output and a desired value in one transaction.
+  private static let recordedBytesMax = outputBytesMax + (256 << 10)
+  private static let errorBytesMax = 1024
+
+  // MARK: - Storing results
+
+  /// Stores an output with the revision that it belongs to, even if the desired key has changed
+  /// since. Otherwise a key that changes faster than its program runs would never get a result.
+  mutating func store(_ output: Bytes, of key: Bytes, _ job: Job, runAgainAt due: Instant?) {
+    var record = ReconcileRecord(Bytes())
+    (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
+    if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax {
+      record.value = value
+    }
+    convergedKeys[key] = .some(due)
+    let outcome = WorkQueue<Bytes>.Outcome.done(lookAgain: due.map { $0 - now })
+    let actual = entry(key, in: .actual)
+    var operations = [put(record.encoded, at: key, in: .markers)]
+    if actual?.value != output {
+      ownWrites[key] = output
+      operations.append(put(output, at: key, in: .actual))
+    } else if record == job.record, actual?.modRevision ?? 0 <= job.markerRevision {
+      return finish(key, outcome)
+    }
+    jobs[key]?.phase = .writing(outcome)
+    write(
+      key, job, if: [isUnchanged(key, in: .actual, since: actual?.modRevision ?? 0)], operations)
+  }
+
+  mutating func store(error: String, of key: Bytes, _ job: Job) {
+    reportFailure(key, job, error)
+    var record = job.record
+    record.error = Bytes(error).prefix(Self.errorBytesMax).text
+    record.errorRevision = job.desiredRevision
+    guard record != job.record else { return finish(key, .failed) }
+    jobs[key]?.phase = .writing(.failed)
+    write(key, job, if: [], [put(record.encoded, at: key, in: .markers)])
+  }
+
+  /// Deletes the actual key and the marker. If the key is desired again, it is queued already.
+  mutating func delete(_ key: Bytes, _ job: Job) {
+    jobs[key]?.phase = .writing(.done(lookAgain: nil))
+    uncertainMarkers.insert(key)
+    write(
+      key, job, if: [],
+      [Source.markers, .actual].map { .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0))) })
+  }
+
+  // MARK: - Transactions
+
+  /// Sends a transaction whose first operation changes the marker. The compare of the marker keeps
+  /// a delayed transaction from undoing a later one.
+  mutating func write(
+    _ key: Bytes, _ job: Job, if compares: [Compare], _ operations: [RequestOp.Request]
+  ) {
+    guard case .candidate(let id, let created) = candidacy else {
+      preconditionFailure("only the leader writes")
+    }
+    let request = TxnRequest(
+      compare: election.fence(lease: id, created: created) + compares
+        + [isUnchanged(key, in: .markers, since: job.markerRevision)],
+      success: operations.map { RequestOp(request: $0) }, failure: [election.readCandidates])
+    send(.txn(request), for: .write(key: key))
+  }
+
+  mutating func writeCompleted(_ key: Bytes, _ result: StoreResult) {
+    guard let job = jobs[key], case .candidate(let id, let created) = candidacy else {
+      preconditionFailure("stepping down drops all writes")
+    }
+    if case .txn(let response) = result, response.succeeded {
+      return committed(key, job, response)
+    }
+    (ownWrites[key], convergedKeys[key]) = (nil, nil)
+    guard case .txn(let response) = result else {
+      reportFailure(key, job, "cannot write to the store: \(result.failureReason)")
+      finish(key, .failed)
+      return stopIfDenied(
+        result.rejection, to: .write, prefix(of: job.phase == .marking ? .markers : .actual))
+    }
+    guard election.fenceHeld(in: response, lease: id, created: created) else {
+      counters.fencedWrites += 1
+      return withdraw(
+        because: "the store rejected a write because this replica is no longer the leader")
+    }
+    counters.conflicts += 1
+    finish(key, .failed)
+  }
+
+  private mutating func committed(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
+    let revision = response.header?.revision ?? 0
+    uncertainMarkers.remove(key)
+    jobs[key]?.markerRevision = revision
+    jobs[key]?.needs.append(.init(informer: Source.markers.rawValue, revision: revision))
+    guard case .writing(let outcome) = job.phase else { return startRun(key) }
+    let changedActual =
+      switch response.responses.dropFirst().first?.response {
+      // Deleting a missing key causes no watch event, so nothing may wait for one.
+      case .deleteRange(let deletion)?: deletion.deleted > 0
+      case .put?: true
+      case .range?, .txn?, nil: false
+      }
+    if changedActual {
+      jobs[key]?.needs.append(.init(informer: Source.actual.rawValue, revision: revision))
+      counters.writes += 1
+    }
+    finish(key, outcome)
+  }
+
+  private func fullKey(_ key: Bytes, in source: Source) -> Bytes {
+    Bytes(joining: [prefix(of: source), key])
+  }
+
+  func put(_ value: Bytes, at key: Bytes, in source: Source) -> RequestOp.Request {
+    .put(PutRequest(key: fullKey(key, in: source), value: value))
+  }
+
+  /// A compare of the key's modification revision, which is 0 for a missing key.
+  func isUnchanged(_ key: Bytes, in source: Source, since revision: Int64) -> Compare {
+    Compare(target: .mod, key: fullKey(key, in: source), targetUnion: .modRevision(revision))
+  }
+}
