@@ -10,6 +10,8 @@ struct ModelStore {
   var compacted: Int64 = 0
   /// Requests for keys with this prefix are denied.
   var deniedPrefix: Bytes?
+  /// The limit for the values of a transaction, and the error for larger ones.
+  var requestLimit = (bytes: Int.max, error: EtcdStatus.requestTooLarge)
   private var leases: [Int64: (seconds: Int64, expiry: Instant)] = [:]
   private var lastLease: Int64 = 0
 
@@ -47,11 +49,12 @@ struct ModelStore {
       if request.revision > 0, request.revision < compacted { return .refused(.compacted) }
       return .range(read(request))
     case .txn(let request):
-      for case .put(let put) in request.success.compactMap(\.request)
-      where put.lease != 0 && leases[put.lease] == nil {
-        return .refused(.leaseNotFound)
+      var bytes = 0
+      for case .put(let put) in request.success.compactMap(\.request) {
+        if put.lease != 0, leases[put.lease] == nil { return .refused(.leaseNotFound) }
+        bytes += put.value.count
       }
-      return .txn(commit(request))
+      return bytes > requestLimit.bytes ? .refused(requestLimit.error) : .txn(commit(request))
     case .leaseGrant(let seconds):
       lastLease += 1
       leases[lastLease] = (seconds, now + .seconds(seconds))

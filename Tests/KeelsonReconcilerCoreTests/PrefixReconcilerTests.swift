@@ -57,6 +57,19 @@ import Testing
     #expect(simulation.log == [] && simulation.record("a").revision == revision)
   }
 
+  @Test(arguments: [
+    EtcdStatus.requestTooLarge,
+    EtcdStatus(code: 8, text: "grpc: received message larger than max (1300 vs. 1000)"),
+  ])
+  func `stores an output that fits only without the desired value`(error: EtcdStatus) {
+    simulation.store.requestLimit = (1000, error)
+    simulation.desire("a", String(repeating: "x", count: 600))
+    simulation.desire("b", String(repeating: "y", count: 1200))
+    simulation.run()
+    #expect(simulation.actual == ["a": String(repeating: "X", count: 600), "b": "Y"])
+    #expect(simulation.log.count { $0.hasPrefix("a=") } == 1)
+  }
+
   @Test func `records the last error of a key until a run succeeds`() {
     let before = simulation.record("a").revision
     simulation.failingKeys = ["a"]

@@ -29,6 +29,8 @@ extension PrefixReconciler {
     let record: ReconcileRecord
     var markerRevision: Int64
     var phase = Phase.marking
+    /// The result that is being stored together with a copy of the desired value.
+    var recordedResult: (output: Bytes, runAgainAt: Instant?)?
     /// The writes of this job that the caches must reflect before the key runs again.
     var needs: [WorkQueue<Bytes>.Need] = []
 

@@ -15,8 +15,13 @@ extension PrefixReconciler {
   mutating func store(_ output: Bytes, of key: Bytes, _ job: Job, runAgainAt due: Instant?) {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
-    if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax {
+    jobs[key]?.recordedResult = nil
+    // A job that has a recorded result already was refused as too large.
+    if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax,
+      job.recordedResult == nil
+    {
       record.value = value
+      jobs[key]?.recordedResult = (output, due)
     }
     convergedKeys[key] = .some(due)
     let outcome = WorkQueue<Bytes>.Outcome.done(lookAgain: due.map { $0 - now })
@@ -77,6 +82,10 @@ extension PrefixReconciler {
       return committed(key, job, response)
     }
     (ownWrites[key], convergedKeys[key]) = (nil, nil)
+    // The store's `--max-request-bytes` may be lower than the default.
+    if let (output, due) = job.recordedResult, result.rejection?.isRequestTooLarge == true {
+      return store(output, of: key, job, runAgainAt: due)
+    }
     guard case .txn(let response) = result else {
       reportFailure(key, job, "cannot write to the store: \(result.failureReason)")
       finish(key, .failed)
@@ -123,5 +132,12 @@ extension PrefixReconciler {
   /// A compare of the key's modification revision, which is 0 for a missing key.
   func isUnchanged(_ key: Bytes, in source: Source, since revision: Int64) -> Compare {
     Compare(target: .mod, key: fullKey(key, in: source), targetUnion: .modRevision(revision))
+  }
+}
+
+extension EtcdStatus {
+  /// Whether the store or gRPC refused a request for its size.
+  fileprivate var isRequestTooLarge: Bool {
+    self == .requestTooLarge || (code == 8 && text.contains(bytes: "message larger than max"))
   }
 }
