@@ -73,11 +73,11 @@ public struct ReconcilerKeys: Hashable, Sendable {
     (self.isBatch, self.host) = (isBatch, host)
   }
 
-  /// Returns the keys of every reconciler that could write this actual prefix. One exists if its
-  /// `binding` has its `bindingValue`.
+  /// Returns the keys of every reconciler that could write this actual prefix, or a prefix for each
+  /// host below it. One exists if its `binding` has its `bindingValue`.
   public static func candidates(desired: Bytes, actual: Bytes) -> [ReconcilerKeys] {
     guard let desired = desired.utf8, let whole = actual.utf8 else { return [] }
-    var places: [(actual: String, host: String?)] = [(whole, nil)]
+    var places: [(actual: String, host: String?)] = [(whole, nil), (whole, "HOST")]
     if whole.hasSuffix(bytes: "/"),
       let (base, host) = actual.prefix(actual.count - 1).text.split(atLast: "/")
     {

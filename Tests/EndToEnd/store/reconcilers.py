@@ -373,6 +373,7 @@ class Results(Reconcilers):
         self.desire({b"k0": None})
         until(lambda: b'"k0"' not in self.read()[b"h2/all"], "the second host")
         self.assertEqual([self.diff(f"/a/{host}/") for host in ("h1", "h2")], [{"all": "desired is newer"}, {"all": ""}])
+        self.assertIn("/a/HOST/", store(self.members, "diff", "/d/", "/a/", check=False).stderr)
         self.assertIn('--desired "/d/" --batch --every-host', self.once("cat").stderr)
 
     def test_get_waits_for_a_key(self):

@@ -20,6 +20,11 @@ extension StoreCommand {
       let reconciler = try await session.ask { (client) async throws(StoreError) in
         try await client.reconciler(desired: desired, actual: actual)
       }
+      if let reconciler, reconciler.actual != actual {
+        throw CommandFailure(
+          .badArguments, "every host has its own actual keys under \(actual.printable)",
+          hint: "compare one host by passing \(actual.printable)HOST/ as the actual prefix")
+      }
       target = .prefixes(desired: desired, actual: actual, reconciler: reconciler)
     }
     var run = DiffRun(
