@@ -231,6 +231,19 @@ class Sidecars(unittest.TestCase):
         self.assertEqual(status.returncode, 1)
         self.assertIn("the sidecar n1 is not running", status.stdout)
 
+    def test_a_damaged_record_of_the_sidecars_is_reported(self):
+        user = self.user
+        user.start("agent")
+        until(lambda: user.entries("/nodes/n1/heartbeat"), "the agent")
+        record = user.state / "run/sidecars.json"
+        intact = record.read_bytes()
+        record.write_bytes(intact[:20])
+        for command in ["status"], ["store", "down"], ["scheduler"]:
+            done = user.keelson(*command, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(f"cannot read {record}", done.stderr)
+        record.write_bytes(intact)
+
     def test_a_sidecar_without_a_store_says_so(self):
         self.user.store("down", "--purge")
         for command in ["scheduler"], ["reconcile", "--desired=/d/", "--actual=/a/", "--", "cat"]:

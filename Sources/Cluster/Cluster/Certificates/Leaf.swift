@@ -44,7 +44,8 @@ struct Leaf {
   static func all(of plan: ClusterPlan, in folder: ClusterDirectory, withAddOns: Bool = true)
     -> [Leaf]
   {
-    if let sidecars = SidecarPlan(store: plan, directory: folder).read() {
+    // The members need their certificates even if that file is damaged, which `status` reports.
+    if let sidecars = try? SidecarPlan(store: plan, directory: folder).read() {
       return all(of: sidecars, in: folder, withAddOns: false)
     }
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []

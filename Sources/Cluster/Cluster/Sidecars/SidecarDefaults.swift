@@ -35,7 +35,9 @@ public enum SidecarDefaults {
     let role = ClusterComponent.Role(rawValue: command.name)
     let sidecars = SidecarPlan(store: store, directory: directory)
     let lock = try sidecars.lock()
-    if command.name == "proxy", let node, let first = sidecars.read()?.nodes.first, node != first {
+    if command.name == "proxy", let node, let first = try sidecars.read()?.nodes.first,
+      node != first
+    {
       throw CommandError("this host's proxy belongs to the node \(first); omit --node")
     }
     let plan = try sidecars.prepare(node: node, needsNetwork: role == nil)

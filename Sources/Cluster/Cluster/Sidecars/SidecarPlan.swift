@@ -16,9 +16,15 @@ struct SidecarPlan {
   private var file: String { directory.run + "/sidecars.json" }
 
   /// Returns the recorded plan, or nil if no sidecar has started since the store did.
-  func read() -> ClusterPlan? {
-    guard store.isStoreOnly else { return nil }
-    return try? ClusterPlan(decoding: Files.read(file))
+  func read() throws -> ClusterPlan? {
+    guard store.isStoreOnly, Files.exists(file) else { return nil }
+    do {
+      return try ClusterPlan(decoding: Files.read(file))
+    } catch {
+      throw CommandError(
+        "cannot read \(file): \(error)",
+        advice: "delete the file, then restart the sidecars so that they write it again")
+    }
   }
 
   /// Waits for the lock that a sidecar holds from `prepare` until it has recorded its process.
@@ -31,7 +37,7 @@ struct SidecarPlan {
   /// Records the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
   /// creates the cluster network if the host allows that.
   func prepare(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
-    let recorded = read()
+    let recorded = try read()
     var plan = recorded ?? initialPlan
     if let node = node ?? (needsNetwork && plan.nodes.isEmpty ? ClusterPlan.nodeName(0) : nil),
       !plan.nodes.contains(node)
@@ -89,7 +95,7 @@ struct SidecarPlan {
 
   /// Stops the node's sidecars, the API server and the pods, and removes the network.
   func remove(steps: Steps) throws {
-    guard var plan = read() else { return }
+    guard var plan = try read() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
       let stop = ClusterStop(plan: plan, folder: directory, steps: steps)

@@ -16,7 +16,7 @@ struct SidecarStatus {
 
   /// Returns the node's sidecars and the API server, if they were started on this host.
   func local() throws -> [(sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?)] {
-    guard let plan = SidecarPlan(store: store, directory: directory).read() else { return [] }
+    guard let plan = try SidecarPlan(store: store, directory: directory).read() else { return [] }
     let processes = try ClusterProcesses(folder: directory)
     var sidecars: [ClusterSnapshot.Sidecar] =
       plan.apiServers.map { .init($0.name, command: "apiserver", finding: .apiServerDown) }

@@ -23,12 +23,15 @@ struct ClusterStop {
   /// A host that leaves its cluster does so behind this, while its member still votes.
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(folder: folder)
+    let sidecars = SidecarPlan(store: plan, directory: folder)
+    // A damaged record must fail before anything has been stopped.
+    _ = try sidecars.read()
     if let supervisor = try processes.supervisor() {
       _ = try processes.end([supervisor], grace: .seconds(5))
       steps.done("supervisor", "stopped")
     }
     guard plan.isStoreOnly else { return try stopProcesses() }
-    try SidecarPlan(store: plan, directory: folder).remove(steps: steps)
+    try sidecars.remove(steps: steps)
   }
 
   /// Stops the pods and every process except the supervisor and the members.
