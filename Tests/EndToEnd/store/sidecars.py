@@ -231,6 +231,22 @@ class Sidecars(unittest.TestCase):
         self.assertEqual(status.returncode, 1)
         self.assertIn("the sidecar n1 is not running", status.stdout)
 
+    def test_status_reports_a_scheduler_once_its_last_replica_has_exited(self):
+        user = self.user
+        replicas = []
+        for count in 1, 2:
+            replicas.append(user.start("scheduler"))
+            until(lambda count=count: len(user.entries("/election/")) == count, "the candidate")
+        for replica, expected in zip(reversed(replicas), (0, 1), strict=True):
+            replica.terminate()
+            replica.wait()
+            status = user.keelson("status", check=False)
+            self.assertEqual(status.returncode, expected, status.stdout)
+        self.assertIn("the sidecar scheduler is not running", status.stdout)
+        user.store("down")
+        user.store("up")
+        user.keelson("status")
+
     def test_a_damaged_record_of_the_sidecars_is_reported(self):
         user = self.user
         user.start("agent")

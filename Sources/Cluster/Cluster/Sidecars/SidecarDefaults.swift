@@ -47,7 +47,7 @@ public enum SidecarDefaults {
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
-    if role == nil { try record(row.name, in: directory) }
+    try record(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var isKept = true
@@ -61,9 +61,12 @@ public enum SidecarDefaults {
     return defaults + arguments
   }
 
-  /// Records this process for `keelson status` and `keelson store down`.
-  private static func record(_ name: String, in directory: ClusterDirectory) throws {
-    if let other = try ClusterProcesses(folder: directory).process(name) {
+  /// Records this process for `keelson status` and `keelson store down`. Of several replicas, the
+  /// one that started last is recorded.
+  private static func record(_ name: String, hasReplicas: Bool, in directory: ClusterDirectory)
+    throws
+  {
+    if !hasReplicas, let other = try ClusterProcesses(folder: directory).process(name) {
       throw CommandError(
         "\(name) is already running beside the store in \(directory.path), with PID \(other.pid)")
     }

@@ -102,6 +102,9 @@ struct SidecarPlan {
       try stop.stopProcesses()
       try stop.stopStore()
     }
+    for role in ClusterComponent.Role.allCases {
+      try Files.removeTree(directory.identity(of: role.rawValue))
+    }
     try Files.remove(file)
   }
 }

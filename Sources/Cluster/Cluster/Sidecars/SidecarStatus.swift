@@ -14,8 +14,11 @@ struct SidecarStatus {
   /// Each request skips the markers of one reconciler.
   private static let requestsMax = 200
 
-  /// Returns the node's sidecars and the API server, if they were started on this host.
-  func local() throws -> [(sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?)] {
+  /// Returns the node's sidecars and the API server, if they were started on this host. A controller
+  /// manager or scheduler is included only if it has exited and `electionRows` has no replica.
+  func local(electionRows: [[String]]) throws -> [(
+    sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?
+  )] {
     guard let plan = try SidecarPlan(store: store, directory: directory).read() else { return [] }
     let processes = try ClusterProcesses(folder: directory)
     var sidecars: [ClusterSnapshot.Sidecar] =
@@ -24,6 +27,14 @@ struct SidecarStatus {
     for site in plan.activeNetwork(in: directory)?.sites ?? [] {
       sidecars.append(.init(site.proxy.name, command: "proxy", finding: .proxyDown))
       sidecars.append(.init(site.nameServer.name, command: "dns", finding: .dnsDown))
+    }
+    for role in ClusterComponent.Role.allCases {
+      let name = role.rawValue
+      guard try processes.process(name) == nil,
+        !electionRows.contains(where: { $0.first?.hasPrefix(bytes: name + "-") == true })
+      else { continue }
+      let finding: Finding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
+      sidecars.append(.init(name, command: name, finding: finding))
     }
     return try sidecars.filter { Files.exists(directory.identity(of: $0.name)) }.map {
       ($0, try processes.process($0.name))

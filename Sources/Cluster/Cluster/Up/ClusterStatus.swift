@@ -143,7 +143,7 @@ struct ClusterStatus {
   }
 
   private mutating func add(_ status: SidecarStatus, elected: [[String]]) throws {
-    for (sidecar, process) in try status.local() {
+    for (sidecar, process) in try status.local(electionRows: elected) {
       let label = sidecar.finding == .nodeAgentDown ? "agent \(sidecar.name)" : sidecar.name
       sidecars.append(Self.row(label, process, process == nil ? "not running" : "running"))
       if process == nil { stoppedSidecars.append(sidecar) }
