@@ -18,6 +18,19 @@ class Apart(machines.Case):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.run("keelson up"), self.hosts))
 
+    @lab.slow(12)
+    def test_a_store_on_three_hosts_takes_one_command_on_each(self):
+        output = self.first.run("keelson init --roles store")
+        self.assertIn("also has the role control-plane", output)
+        for host in self.store, self.node:
+            host.run(output.splitlines()[-1])
+        lab.until(lambda: "3 members" in self.first.run("keelson status || true"), self.first.logs)
+        lab.until(self.first.is_sound, self.first.logs)
+        self.assertEqual([list(host.disk.glob("nodes/*")) for host in self.hosts], [[], [], []])
+        self.first.power_off()
+        lab.until(lambda: "OK" in self.store.run("keelson store put key value || true"), self.store.logs)
+        self.assertEqual(self.node.run("keelson store get key"), "key\nvalue\n")
+
     @lab.slow(8)
     def test_a_joining_host_inherits_agent_flags_except_labels_and_taints(self):
         self.first.run("keelson init --runtime process --agent-flag max-pods=20 --agent-flag kube-reserved=cpu=100m"

@@ -28,9 +28,17 @@ extension Command {
         }
         try await IngressOption(values)?.fulfil(
           in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
+        let tokens = Tokens(plan: plan, folder: folder, loop: loop)
+        if try values.roles() == .store {
+          steps.heading("Store ready in \(seconds(steps.elapsed)) s.")
+          say("This host also has the role control-plane, which admits hosts and holds the CAs.")
+          say(
+            "To add a member (three in all are recommended), run this on its host within 2 hours:")
+          say("  " + (try await tokens.joinCommand(roles: .store)))
+          return 0
+        }
         steps.heading("Cluster ready in \(seconds(steps.elapsed)) s. To use kubectl:")
         say("  export KUBECONFIG=\(folder.kubeconfig.shellWord)")
-        let tokens = Tokens(plan: plan, folder: folder, loop: loop)
         say("\nTo add a worker node, run this on it within 24 hours:")
         say("  " + (try await tokens.joinCommand(roles: .node)))
         say("To add a control plane host (three are recommended), run this within 2 hours:")
@@ -93,10 +101,13 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
     token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
   plan.nodeSettings.runtime = .containers
   _ = try ClusterOptions(values)
-  guard try values.roles().isSuperset(of: [.store, .controlPlane]) else {
+  let roles = try values.roles()
+  guard roles == .store || roles.isSuperset(of: [.store, .controlPlane]) else {
     throw BadFlag("--roles: the first host must have the roles store and control-plane")
   }
   var host = try HostPreflight.host(values, towards: try values.address("api-address"))
+  // Only a control plane host issues and renews certificates.
+  host.roles.insert(.controlPlane)
   host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
   return try plan.asFirstHost(host, values)
 }
