@@ -62,16 +62,17 @@ class Job:
         yield Result(self.name, self.seconds, self.problem and f"{output}{self.problem}")
 
     def swift_results(self) -> Iterator[Result]:
-        test, = self.tests
-        pattern = "^" + re.escape(test.local_name if self.suite.target else f"{test.local_name}.")
+        count = sum(test.count for test in self.tests)
+        ending = "" if self.suite.target else "."
+        pattern = "|".join(f"^{re.escape(test.local_name + ending)}" for test in self.tests)
         isolated = ISOLATED if self.suite.isolate else []
         output = "".join(self.lines([*isolated, *self.suite.command(), "--no-parallel", "--filter", pattern]))
-        if not self.problem and (f"Test run with {test.count} test" not in output or "➜ Test" in output):
-            self.problem = f"not all of its {test.count} tests ran"
+        if not self.problem and (f"Test run with {count} test" not in output or "➜ Test" in output):
+            self.problem = f"not all of its {count} tests ran"
         details = re.sub(r"(?m)^(◇|✔|✘ Suite|✘ Test run|↳ Testing Library|↳ Target Platform).*\n", "", output)
         if "Test run with" not in output:
             details += "".join(re.findall(r"(?m)^◇ Test.*\n", output)[-1:])
-        yield Result(self.name, self.seconds, self.problem and f"{details}{self.problem}", count=test.count)
+        yield Result(self.name, self.seconds, self.problem and f"{details}{self.problem}", count=count)
 
     def python_results(self) -> Iterator[Result]:
         pending = [test.local_name for test in self.tests]

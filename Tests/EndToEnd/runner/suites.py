@@ -98,8 +98,10 @@ class Test:
 
     @property
     def job_name(self) -> str:
-        """Tests with the same job name share a process. These are the tests of a file, except that
-        a slow group has its own, so that its result does not depend on the selection."""
+        """Tests with the same job name share a process. These are the tests of a Python file or a Swift
+        suite, except that a slow group has its own, so that its result does not depend on the selection."""
+        if self.suite.target and not (self.slow_seconds or self.is_exclusive):
+            return f"{self.suite.name}/{self.name.split('/')[1]}"
         if self.suite.swift or self.suite.commands:
             return self.name
         file = "" if self.suite.is_script else self.local_name.partition(".")[0]
