@@ -82,10 +82,14 @@ extension Conformance {
     }
 
     /// The help of the command that an example calls: of `store lease` rather than of `store`.
-    private static func help(on example: [String], _ keelson: Program) async throws -> String {
+    private static func help(
+      on example: [String], _ keelson: Program, cache: inout [[String]: Outcome]
+    ) async throws -> String {
       var path: [String] = []
       while true {
-        let help = try await keelson.run(path.isEmpty ? ["help", "--all"] : path + ["--help"])
+        let arguments = path.isEmpty ? ["help", "--all"] : path + ["--help"]
+        let help = if let known = cache[path] { known } else { try await keelson.run(arguments) }
+        cache[path] = help
         guard help.status == 0 else { return "\(help)" }
         guard path.count < example.count, help.output.contains("\n  \(example[path.count]) ") else {
           return help.output
@@ -97,6 +101,7 @@ extension Conformance {
     @Test func `names commands and flags that there are`() async throws {
       let keelson = try Program.keelson.get()
       var checked = 0
+      var cache: [[String]: Outcome] = [:]
       var texts = try (Self.pages().map(\.path) + ["\(Self.root)/README.md"]).map {
         ($0, try Files.read($0).text)
       }
@@ -107,7 +112,7 @@ extension Conformance {
       }
       for (path, text) in texts {
         for example in Self.examples(in: text) where example.first != "help" {
-          let help = try await Self.help(on: example, keelson)
+          let help = try await Self.help(on: example, keelson, cache: &cache)
           #expect(help.contains("Usage: keelson \(example[0])"), "\(path): \(example)")
           let flags = example.prefix { !["--", "|", "&&"].contains($0) }
           for flag in flags.flatMap({ $0 == "-it" ? ["-i", "-t"] : [$0] })
