@@ -62,11 +62,13 @@ def measured(name: str, seconds: float) -> None:
 
 def until(holds, what, seconds=DEADLINE_SECONDS):
     """Returns the first true value of `holds()`. `what` is a text, or a function that makes one."""
-    start = time.monotonic()
+    start = checked = time.monotonic()
     while not (value := holds()):
-        waited = time.monotonic() - start
+        waited, cost = time.monotonic() - start, time.monotonic() - checked
         assert waited < seconds, f"waited {seconds} s for {what() if callable(what) else what}"
-        time.sleep(min(0.03 + waited / 20, 0.3))
+        # A check that starts a program would otherwise take CPU time from what it waits for.
+        time.sleep(max(min(0.03 + waited / 20, 0.3), min(3 * cost, 0.1 + waited / 3, 1)))
+        checked = time.monotonic()
     return value
 
 

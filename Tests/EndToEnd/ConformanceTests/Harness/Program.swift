@@ -167,7 +167,9 @@ func eventually<Value>(
     guard clock.now < deadline else {
       throw Overdue(what: what, seconds: limit / .seconds(1), detail: detail())
     }
-    try await Task.sleep(for: .milliseconds(10))
+    // Many conditions start a program, which takes CPU time from what they wait for.
+    let waited = limit - (deadline - clock.now)
+    try await Task.sleep(for: min(.milliseconds(10) + waited / 10, .milliseconds(200)))
   }
 }
 
