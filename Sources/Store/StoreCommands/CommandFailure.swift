@@ -72,6 +72,9 @@ extension StoreError {
         + "O=root; see 'keelson help roles' and 'keelson help users'."
     case .status(.userNameEmpty): "If authentication is enabled, add --user NAME."
     case .status(.rootUserMissing): "Create it with 'keelson store user add root'."
+    case .status(.invalidDowngradeVersion):
+      "Keelson cannot convert its data to an older format; restore a backup instead, see "
+        + "'keelson help upgrades'."
     case .status(.noSpace):
       "Delete unneeded keys, then run 'keelson store compact' with the revision shown by "
         + "'keelson store endpoint status -w json'. Keelson then clears the alarm automatically; "

@@ -136,11 +136,7 @@ extension DowngradeRequest {
     guard (2...3).contains(parts.count), parts.prefix(2).allSatisfy({ UInt32($0) != nil }) else {
       return .wrongDowngradeVersionFormat
     }
-    return EtcdStatus(
-      code: 3,
-      text: EtcdStatus.invalidDowngradeVersion.text
-        + ": Keelson cannot convert its data to an older format; restore a backup instead, see "
-        + "'keelson help upgrades'")
+    return .invalidDowngradeVersion
   }
 }
 

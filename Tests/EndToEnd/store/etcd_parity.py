@@ -79,6 +79,12 @@ class Parity(Case):
         self.assertEqual(ask([], "snapshot", "status", f"{self.folder}/second")["revision"],
                          ask([second], "get", "a")["header"]["revision"])
 
+    def test_a_downgrade_fails_with_the_text_that_the_go_client_compares(self):
+        member = self.single()
+        body = page(member, "/v3/maintenance/downgrade", b'{"action": 0, "version": "3.0"}')[1]
+        self.assertEqual(json.loads(body)["message"], "etcdserver: invalid downgrade target version")
+        self.assertIn("restore a backup", store([member], "downgrade", "validate", "3.0", check=False).stderr)
+
     def test_metrics_count_requests_and_messages(self):
         member = self.single()
         for _ in range(3):
