@@ -37,17 +37,6 @@ struct WaitingRead {
     init(_ request: RangeRequest) {
       self = request.isPlainGet ? .key(request.key) : .range(request)
     }
-
-    /// Asks who is there and how this member is, not what the keys say.
-    var isAboutMembers: Bool {
-      switch self {
-      case .members, .status: true
-      case .key, .range, .transaction, .leaseTimeToLive, .leases, .alarms, .certificateRoles,
-        .hashKV, .hash, .backup, .defragment, .rangeStream, .downgrade, .auth, .authenticate,
-        .password, .lockQueue:
-        false
-      }
-    }
   }
 }
 

@@ -30,6 +30,8 @@ struct CatchUp {
   var isAsked = false
   /// Ticks in a row without a leader.
   var ticksAlone = 0
+  /// Ticks since the member started.
+  var ticks = 0
   var reads: [WaitingRead] = []
   var watches: [HeldWatch] = []
 
@@ -79,12 +81,30 @@ extension StoreMember {
       || configuration.wal.plantedBug.is(.newMemberServes)
   }
 
+  /// Whether a serializable read is served before the member has caught up.
+  ///
+  /// Operators need the status of a member that cannot join. But most members join at once, and
+  /// their clients should not see revision 1, so a new member waits for two election timeouts.
+  func servesEarly(_ query: WaitingRead.Query) -> Bool {
+    if case .members = query { return true }
+    guard case .status = query else { return false }
+    return hasCaughtUpBefore || catchUp.ticks >= 2 * configuration.electionTicks
+  }
+
   mutating func tickCatchUp() {
     guard !catchUp.isOver else { return }
+    catchUp.ticks += 1
     catchUp.ticksAlone = raft.leader == nil ? catchUp.ticksAlone + 1 : 0
     let instant = now.instant
-    for read in catchUp.reads where read.deadline <= instant { expire(read) }
-    catchUp.reads.removeAll { $0.deadline <= instant }
+    for read in exchange(&catchUp.reads, with: []) {
+      if read.deadline <= instant {
+        expire(read)
+      } else if servesEarly(read.query) {
+        reads.addReady(read)
+      } else {
+        catchUp.reads.append(read)
+      }
+    }
   }
 
   private mutating func endCatchUp() {

@@ -158,7 +158,7 @@ extension StoreMember {
       origin: origin, identity: identity, query: query, deadline: requestDeadline)
     if !isSerializable {
       reads.add(read)
-    } else if catchUp.isOver || query.isAboutMembers {
+    } else if catchUp.isOver || servesEarly(query) {
       reads.addReady(read)
     } else {
       catchUp.reads.append(read)

@@ -3,6 +3,7 @@
     python3 slow_members.py [Class[.test] ...]
 """
 
+import contextlib
 import json
 import re
 import shutil
@@ -89,6 +90,26 @@ def anonymous_memory(member):
 
 
 class Joining(Case):
+    def first_status(self, member):
+        def response():
+            with contextlib.suppress(urllib.error.URLError):
+                return json.loads(page(member, "/v3/maintenance/status", b"{}")[1])
+        return until(response, "a status", pause=0.001)
+
+    def test_the_first_status_has_the_revision_of_the_cluster(self):
+        [first] = self.serving("a")
+        etcdctl([first], "put", "a", "1")
+        second = self.member("b")
+        etcdctl([first], "member", "add", "b", "--learner", "--peer-urls", second.peer)
+        # The longer timeout makes the result independent of the machine's speed.
+        second.start([first, second], "--initial-cluster-state=existing", "--election-timeout=10000")
+        self.assertEqual(self.first_status(second)["header"]["revision"], "2")
+
+    def test_a_member_that_cannot_find_a_leader_reports_its_status(self):
+        first, second = self.member("a"), self.member("b")
+        first.start([first, second], "--heartbeat-interval=20", "--election-timeout=200")
+        self.assertEqual(self.first_status(first)["errors"], ["etcdserver: no leader"])
+
     def test_a_snapshot_is_not_kept_in_memory(self):
         [first] = self.serving("a")
         client = wire.Client(first)
