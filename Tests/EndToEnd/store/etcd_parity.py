@@ -47,6 +47,12 @@ class Parity(Case):
             self.assertIn(line, member.log())
         self.assertNotIn("hunter2", member.log())
 
+    def test_a_port_for_both_http_and_https_is_refused_with_the_reason(self):
+        urls = "http://127.0.0.1:2379,https://127.0.0.1:2379"
+        done = run(KEELSON, "store", "serve", f"--data-dir={self.folder}/a", "--auto-tls", f"--listen-client-urls={urls}",
+                   f"--advertise-client-urls={urls}", check=False)
+        self.assertIn("cannot serve both http and https", done.stderr)
+
     def test_the_quota_counts_the_size_of_a_request(self):
         member = self.single("--quota-backend-bytes=65536")
         etcdctl([member], "put", "a", "x" * 512)

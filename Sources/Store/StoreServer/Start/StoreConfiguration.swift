@@ -336,6 +336,13 @@ extension StoreConfiguration {
     _ values: FlagValues
   ) throws(ConfigurationError) -> (clients: [MemberURL], metrics: [MemberURL]) {
     let clients = try bindable(values.text("listen-client-urls"))
+    for url in clients where url.isSecure && url.port != 0 {
+      if clients.contains(where: { !$0.isSecure && ($0.host, $0.port) == (url.host, url.port) }) {
+        throw .unusable(
+          "--listen-client-urls",
+          reason: "port \(url.port) cannot serve both http and https; give each its own port")
+      }
+    }
     let metrics = try bindable(ifSet: values.text("listen-metrics-urls"))
     let http = try bindable(ifSet: values.text("listen-client-http-urls"))
     // Without the gateway, etcd gives no access to keys at the HTTP URLs.
