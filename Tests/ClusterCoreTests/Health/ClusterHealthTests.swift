@@ -86,6 +86,14 @@ extension ClusterSnapshot {
     #expect(snapshot.ids == ["HostUnreachable", "HostUnreachable", "NoQuorum", "DiskFull"])
   }
 
+  @Test(arguments: [true, false])
+  mutating func `a hung disk is named instead of the network`(servesReads: Bool) {
+    snapshot.members[1].errors = ["etcdserver: this member's disk is not responding"]
+    snapshot.members[1].servesReads = servesReads
+    #expect(snapshot.ids == ["MemberDown"])
+    #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("check the disk"))
+  }
+
   @Test mutating func `a member that only this host cannot reach is not down`() {
     (snapshot.members[1].failure, snapshot.members[1].servesReads) = ("timed out", false)
     #expect(snapshot.ids == ["StoreUnreachable"])

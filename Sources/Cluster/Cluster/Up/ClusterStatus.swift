@@ -238,7 +238,8 @@ struct ClusterStatus {
     if let keeper { rows.append(keeper.row) }
     for member in members {
       let health = member.probe.health
-      let role = !health.servesReads ? "no quorum" : health.isLeader ? "leader" : "follower"
+      var role = !health.servesReads ? "no quorum" : health.isLeader ? "leader" : "follower"
+      if health.isDiskStalled { role = "disk not responding" }
       let state =
         health.failure.map { "not serving: \($0); see logs/\(health.name).log" }
         ?? "\(health.isVoter ? role : "learner"), \(health.url), revision \(health.revision)"

@@ -82,6 +82,13 @@ public struct ClusterHealth: Sendable {
           fix: host.map { HostCheck(host: $0, cluster: self).restartFix(member.name) }
             ?? "start the member, or remove it with 'keelson store member remove'")
       }
+      if member.isDiskStalled {
+        return Finding(
+          .memberDown, host: member.host, subject: member.name,
+          "the disk of store member \(member.name) is not responding" + toleranceText,
+          fix: "check the disk of \(member.host) and its kernel log; the member recovers by itself "
+            + "when the disk does")
+      }
       if !member.servesReads, member.isVoter, store.hasQuorum != false {
         return Finding(
           .memberIsolated, host: member.host, subject: member.name,

@@ -127,6 +127,11 @@ public struct MemberHealth: Hashable, Sendable {
     self.url = url
   }
 
+  /// Whether a write to the member's disk is overdue. The status response has only this text.
+  public var isDiskStalled: Bool {
+    errors.contains { $0.hasSuffix(bytes: "disk is not responding") }
+  }
+
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
   var alarms: [(name: String, member: String)] {
     errors.compactMap { error in
