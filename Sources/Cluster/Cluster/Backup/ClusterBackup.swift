@@ -79,7 +79,7 @@ struct ClusterBackup {
     guard let newest = statuses.max(by: { rank($0.response) < rank($1.response) }) else {
       throw CommandError(
         "cannot back up the cluster: no store member is responding: \(failure)",
-        advice: "start the cluster with 'keelson \(plan.isStoreOnly ? "store up" : "up")'")
+        advice: "start the cluster with '\(plan.startCommand)'")
     }
     return (newest.endpoint, newest.response.header?.revision ?? 0)
   }

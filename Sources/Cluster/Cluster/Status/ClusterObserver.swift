@@ -58,7 +58,7 @@ struct ClusterObserver: Sendable {
     snapshot.members = localOnly ? probes.map(\.health) : try await members(probes)
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
-    if plan.isStoreOnly { snapshot.startCommand = "keelson store up" }
+    snapshot.startCommand = plan.startCommand
     snapshot.stoppedSidecars = status.stoppedSidecars
     return (status, ClusterHealth(snapshot))
   }

@@ -12,6 +12,7 @@ import StoreClient
 
 /// The state of the cluster's processes on this host.
 struct ClusterStatus {
+  let startCommand: String
   var supervisor: ProcessStatus?
   var isSupervisorHung = false
   var members: [Member] = []
@@ -100,7 +101,8 @@ struct ClusterStatus {
     }
     let stored = try await StoredState.read(access)
 
-    var view = ClusterStatus(supervisor: try processes.supervisor())
+    var view = ClusterStatus(
+      startCommand: plan.startCommand, supervisor: try processes.supervisor())
     view.isSupervisorHung =
       view.supervisor.map(SupervisorHeartbeat(directory: folder).isHung) == true
     (view.members, view.apiServers) = try await (members, servers)
@@ -229,7 +231,9 @@ struct ClusterStatus {
   // MARK: - Text
 
   /// The table of processes, followed by the store's active alarms.
-  var text: String { table + StoreAlarms.text(members.map(\.probe.health)) }
+  var text: String {
+    table + StoreAlarms.text(members.map(\.probe.health), startCommand: startCommand)
+  }
 
   var table: String {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]

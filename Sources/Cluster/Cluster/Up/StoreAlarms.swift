@@ -5,8 +5,8 @@ import StoreClient
 
 /// Prints the store's active alarms, each with its fix.
 enum StoreAlarms {
-  static func text(_ members: [MemberHealth]) -> String {
-    StoreHealth(members: members).alarms.map { "\n" + $0.text }.joined()
+  static func text(_ members: [MemberHealth], startCommand: String) -> String {
+    StoreHealth(members: members, startCommand: startCommand).alarms.map { "\n" + $0.text }.joined()
   }
 
   /// Runs `body`. If it fails, prints the active alarms, which are the likely cause.
@@ -20,7 +20,8 @@ enum StoreAlarms {
       // Callers report an unreachable store themselves.
       if let status = try? await client.status() { member.update(from: status) }
       await client.close()
-      if case let alarms = text([member]), !alarms.isEmpty { complain(alarms) }
+      let alarms = text([member], startCommand: access.plan.startCommand)
+      if !alarms.isEmpty { complain(alarms) }
       throw error
     }
   }

@@ -64,8 +64,10 @@ extension Command {
               + (purges ? "deleted separately" : "stopped separately"),
             advice: purges
               ? "to delete the whole cluster, run 'keelson down --purge'"
-              : "to stop the whole cluster, run 'keelson down'; "
-                + "to start only the store afterward, run 'keelson store up'")
+              : plan.membership != nil
+                ? "to stop everything on this host, run 'keelson down'"
+                : "to stop the whole cluster, run 'keelson down'; "
+                  + "to start only the store afterward, run 'keelson store up'")
         }
         let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
         try stop.run()
