@@ -247,6 +247,18 @@ class Sidecars(unittest.TestCase):
         user.store("up")
         user.keelson("status")
 
+    def test_status_reports_sidecars_that_hang(self):
+        user = self.user
+        sidecars = [user.start(name) for name in ("apiserver", "agent", "scheduler")]
+        until(lambda: user.entries("/nodes/n1/heartbeat") and user.entries("/election/"), "the sidecars")
+        user.keelson("status")
+        for sidecar in sidecars:
+            sidecar.send_signal(signal.SIGSTOP)
+            self.addCleanup(sidecar.send_signal, signal.SIGCONT)
+        for name in "apiserver-1", "n1", "scheduler":
+            finding = f"the sidecar {name} is not responding"
+            until(lambda finding=finding: finding in user.keelson("status", check=False).stdout, finding)
+
     def test_a_damaged_record_of_the_sidecars_is_reported(self):
         user = self.user
         user.start("agent")

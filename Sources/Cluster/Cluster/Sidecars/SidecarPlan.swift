@@ -95,15 +95,17 @@ struct SidecarPlan {
 
   /// Stops the node's sidecars, the API server and the pods, and removes the network.
   func remove(steps: Steps) throws {
+    // A controller manager or scheduler that still runs waits for the store, and stays recorded.
+    let processes = try ClusterProcesses(folder: directory)
+    for role in ClusterComponent.Role.allCases where try processes.process(role.rawValue) == nil {
+      try Files.removeTree(directory.identity(of: role.rawValue))
+    }
     guard var plan = try read() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
       let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
-    }
-    for role in ClusterComponent.Role.allCases {
-      try Files.removeTree(directory.identity(of: role.rawValue))
     }
     try Files.remove(file)
   }

@@ -2,6 +2,7 @@ import Base
 import ClusterCore
 import CommandKit
 import EtcdAPI
+import EventLoop
 import Linux
 import StoreClient
 
@@ -14,31 +15,66 @@ struct SidecarStatus {
   /// Each request skips the markers of one reconciler.
   private static let requestsMax = 200
 
-  /// Returns the node's sidecars and the API server, if they were started on this host. A controller
-  /// manager or scheduler is included only if it has exited and `electionRows` has no replica.
-  func local(electionRows: [[String]]) throws -> [(
-    sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?
-  )] {
-    guard let plan = try SidecarPlan(store: store, directory: directory).read() else { return [] }
+  /// A sidecar that was started on this host.
+  typealias Entry = (sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?)
+
+  /// An agent that is older than this has had the time to send its first heartbeat.
+  private static let heartbeatSecondsMax: Int64 = 15
+
+  /// Returns the sidecars that were started on this host, except the elected ones that work.
+  func local(_ stored: StoredState, loop: EventLoop) async throws -> [Entry] {
+    guard store.isStoreOnly else { return [] }
     let processes = try ClusterProcesses(folder: directory)
-    var sidecars: [ClusterSnapshot.Sidecar] =
-      plan.apiServers.map { .init($0.name, command: "apiserver", finding: .apiServerDown) }
-    sidecars += plan.nodes.map { .init($0, command: "agent --node \($0)", finding: .nodeAgentDown) }
-    for site in plan.activeNetwork(in: directory)?.sites ?? [] {
-      sidecars.append(.init(site.proxy.name, command: "proxy", finding: .proxyDown))
-      sidecars.append(.init(site.nameServer.name, command: "dns", finding: .dnsDown))
+    var entries: [Entry] = []
+    func add(
+      _ name: String, _ command: String, _ finding: Finding.ID,
+      isHung: (ProcessStatus) async throws -> Bool
+    ) async throws {
+      guard Files.exists(directory.identity(of: name)) else { return }
+      let process = try processes.process(name)
+      var sidecar = ClusterSnapshot.Sidecar(name, command: command, finding: finding)
+      if let process { sidecar.state = try await isHung(process) ? .notResponding : .running }
+      entries.append((sidecar, process))
     }
+    func isOverdue(_ process: ProcessStatus) -> Bool {
+      stored.records != nil && HostHealth.age(of: process) > Self.heartbeatSecondsMax
+    }
+
     for role in ClusterComponent.Role.allCases {
       let name = role.rawValue
-      guard try processes.process(name) == nil,
-        !electionRows.contains(where: { $0.first?.hasPrefix(bytes: name + "-") == true })
-      else { continue }
+      if stored.sidecars.contains(where: { $0.first?.hasPrefix(bytes: name + "-") == true }) {
+        continue
+      }
       let finding: Finding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      sidecars.append(.init(name, command: name, finding: finding))
+      try await add(name, name, finding, isHung: isOverdue)
     }
-    return try sidecars.filter { Files.exists(directory.identity(of: $0.name)) }.map {
-      ($0, try processes.process($0.name))
+    guard let plan = try SidecarPlan(store: store, directory: directory).read() else {
+      return entries
     }
+    for server in plan.apiServers {
+      try await add(server.name, "apiserver", .apiServerDown) { _ in
+        try await ReadinessProbe(plan: plan, folder: directory, loop: loop).timesOut(at: server.url)
+      }
+    }
+    for node in plan.nodes {
+      try await add(node, "agent --node \(node)", .nodeAgentDown) { process in
+        isOverdue(process)
+          && stored.nodes[node].map { NodeHealth(node, entries: $0).hasHeartbeat } == false
+      }
+    }
+    guard let network = plan.activeNetwork(in: directory) else { return entries }
+    for site in network.sites {
+      for (daemon, command, finding) in [
+        (site.proxy, "proxy", Finding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
+      ] {
+        try await add(daemon.name, command, finding) { _ in
+          // Without the bridge, the request would go to the default gateway.
+          if let bridge = network.bridge, try bridge.owner() != .thisCluster { return true }
+          return await ReadinessProbe(loop: loop).timesOut(at: "http://\(daemon.health)")
+        }
+      }
+    }
+    return entries
   }
 
   /// Returns the candidates of all elections, on any host.

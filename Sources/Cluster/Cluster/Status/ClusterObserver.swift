@@ -59,7 +59,7 @@ struct ClusterObserver: Sendable {
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
     snapshot.startCommand = plan.startCommand
-    snapshot.stoppedSidecars = status.stoppedSidecars
+    snapshot.failedSidecars = status.failedSidecars
     return (status, ClusterHealth(snapshot))
   }
 

@@ -22,11 +22,12 @@ struct StoredState: Sendable {
     let plan = access.plan
     async let elections =
       plan.components.isEmpty ? nil : try? Elections.read(client, on: plan.membership?.host)
-    let entries = try await plan.nodes.concurrentMap { node in
+    let nodes = try SidecarPlan(store: plan, directory: access.folder).read()?.nodes ?? plan.nodes
+    let entries = try await nodes.concurrentMap { node in
       try? await client.range(RangeRequest(prefix: NodeKeys(node: node).prefix)).kvs
     }
     var state = StoredState(records: records, elections: await elections)
-    for (node, entries) in zip(plan.nodes, entries) { state.nodes[node] = entries }
+    for (node, entries) in zip(nodes, entries) { state.nodes[node] = entries }
     if plan.isStoreOnly { state.sidecars = (try? await SidecarStatus.electionRows(client)) ?? [] }
     await client.close()
     return state

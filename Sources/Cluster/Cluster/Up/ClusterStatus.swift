@@ -26,7 +26,7 @@ struct ClusterStatus {
   var addOns: [(name: String, process: ProcessStatus?)] = []
   /// The rows of the processes that the user has started beside `keelson store up`.
   var sidecars: [[String]] = []
-  var stoppedSidecars: [ClusterSnapshot.Sidecar] = []
+  var failedSidecars: [ClusterSnapshot.Sidecar] = []
   /// Whether a linearizable read succeeded at any member.
   var reachesStore = false
 
@@ -140,15 +140,16 @@ struct ClusterStatus {
     view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
       ($0.name, try processes.process($0.name))
     }
-    try view.add(SidecarStatus(store: plan, directory: folder), elected: stored.sidecars)
+    let sidecars = try await SidecarStatus(store: plan, directory: folder).local(stored, loop: loop)
+    view.add(sidecars, elected: stored.sidecars)
     return view
   }
 
-  private mutating func add(_ status: SidecarStatus, elected: [[String]]) throws {
-    for (sidecar, process) in try status.local(electionRows: elected) {
+  private mutating func add(_ local: [SidecarStatus.Entry], elected: [[String]]) {
+    for (sidecar, process) in local {
       let label = sidecar.finding == .nodeAgentDown ? "agent \(sidecar.name)" : sidecar.name
-      sidecars.append(Self.row(label, process, process == nil ? "not running" : "running"))
-      if process == nil { stoppedSidecars.append(sidecar) }
+      sidecars.append(Self.row(label, process, sidecar.state.rawValue))
+      if sidecar.state != .running { failedSidecars.append(sidecar) }
     }
     sidecars += elected
   }

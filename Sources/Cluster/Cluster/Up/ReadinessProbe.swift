@@ -78,6 +78,18 @@ struct ReadinessProbe: Sendable {
     await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
   }
 
+  /// Whether a request times out. A refused one does not count, because a sidecar may be starting,
+  /// or its user may have chosen another port.
+  func timesOut(at origin: String) async -> Bool {
+    do {
+      _ = try await http.send("GET", URL(origin + "/readyz"), timeout: Self.timeout)
+      return false
+    } catch {
+      if case HTTPClientError.timedOut = error { return true }
+      return false
+    }
+  }
+
   private func state(at origin: String, path: String = "/readyz") async -> Readiness {
     do {
       let response = try await http.send("GET", URL(origin + path), timeout: Self.timeout)

@@ -35,10 +35,11 @@ public struct ClusterHealth: Sendable {
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
     medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
     let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
-    let ofSidecars = snapshot.stoppedSidecars.map {
+    let ofSidecars = snapshot.failedSidecars.map {
       Finding(
-        $0.finding, subject: $0.name, "the sidecar \($0.name) is not running",
-        fix: "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
+        $0.finding, subject: $0.name, "the sidecar \($0.name) is \($0.state.rawValue)",
+        fix: ($0.state == .notResponding ? "stop it, then " : "")
+          + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
     }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings

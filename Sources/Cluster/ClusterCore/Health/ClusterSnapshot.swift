@@ -14,16 +14,23 @@ public struct ClusterSnapshot: Sendable {
   public var omitsOtherHosts = false
   /// The command that starts the cluster's processes on a host.
   public var startCommand = "keelson up"
-  /// The sidecars that were started beside `keelson store up` and have exited.
-  public var stoppedSidecars: [Sidecar] = []
+  /// The sidecars that were started beside `keelson store up`, and have exited or hang.
+  public var failedSidecars: [Sidecar] = []
 
   /// A component that the user runs as a separate process.
   public struct Sidecar: Hashable, Sendable {
     public let name: String
     /// The arguments of `keelson` that start it.
     let command: String
-    /// The finding that it causes while it is stopped.
+    /// The finding that it causes while it does not work.
     public let finding: Finding.ID
+    public var state = State.notRunning
+
+    public enum State: String, Sendable {
+      case running
+      case notResponding = "not responding"
+      case notRunning = "not running"
+    }
 
     public init(_ name: String, command: String, finding: Finding.ID) {
       (self.name, self.command, self.finding) = (name, command, finding)
