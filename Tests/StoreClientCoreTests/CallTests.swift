@@ -220,6 +220,27 @@ private let id = StoreCallID(1)
     }
   }
 
+  @Test(arguments: [100, 1900, 2500, 3500])
+  func `it survives when every write takes this many milliseconds`(milliseconds: Int) throws {
+    let latency = Duration.milliseconds(milliseconds)
+    var stage = ClientStage()
+    stage.take(.keepAlive(id, lease: 7))
+    stage.take(.answered(try #require(stage.opened.first).stream, answer(10)))
+    var renewals = 0
+    while renewals < 5 {
+      if stage.opened.isEmpty { stage.wait(try #require(stage.wake) - stage.now) }
+      let (stream, timeout) = (try #require(stage.opened.first).stream, try #require(stage.timeout))
+      stage.wait(min(latency, timeout))
+      stage.take(.answered(stream, latency < timeout ? answer(10) : .failure(.deadline)))
+      if latency < timeout { renewals += 1 }
+    }
+    // Once writes are fast again, a member that hangs is left after two seconds.
+    stage.wait(.seconds(4))
+    stage.take(.answered(try #require(stage.opened.first).stream, answer(10)))
+    stage.wait(.seconds(4))
+    #expect(stage.timeout == .seconds(2))
+  }
+
   @Test func `a lease that is gone ends the renewals`() throws {
     var stage = ClientStage()
     stage.take(.keepAlive(id, lease: 7))

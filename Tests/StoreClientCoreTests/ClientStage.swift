@@ -47,6 +47,12 @@ struct ClientStage {
 
   var endpoints: [Int] { opened.map(\.endpoint) }
 
+  /// The timeout of the call that the last step made.
+  var timeout: Duration? {
+    for case .call(_, _, _, _, let timeout) in effects { return timeout }
+    return nil
+  }
+
   var reports: [ClientCore.Report] {
     effects.compactMap { effect in
       if case .tell(let report) = effect { report } else { nil }

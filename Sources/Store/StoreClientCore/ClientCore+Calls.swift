@@ -13,16 +13,17 @@ struct OpenCall: Sendable {
   var hasRenewed = false
   var delay: RetryDelay
   var attempt: UInt32 = 0
-  /// In which the present attempt was made.
+  /// The turn and the time at which the present attempt was made.
   var turn = 0
+  var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
   var token = TokenUse()
 }
 
 extension ClientCore {
-  /// A renewal without an answer gives way to another member after this: leases are short.
-  private static let renewalTimeout = Duration.seconds(2)
+  /// The range of `renewalTimeout`.
+  static let renewalTimeouts = Duration.seconds(2)...Duration.seconds(8)
 
   mutating func begin(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
     if refuses(.answered(id, request.method, .failure(.cancelled))) { return }
@@ -42,7 +43,7 @@ extension ClientCore {
     }
     call.attempt += 1
     call.token.generation = authentication.generation
-    call.turn = turn
+    (call.turn, call.sentAt) = (turn, now)
     emit(
       .call(
         Stream(owner: .call(id), attempt: call.attempt), endpoint: endpoint, call.request.method,
@@ -55,7 +56,7 @@ extension ClientCore {
     case .onlyUnseen: left
     case .repeatable:
       configuration.endpointCount > 1 ? min(left, configuration.attemptTimeoutMax) : left
-    case .stream: min(left, Self.renewalTimeout)
+    case .stream: min(left, renewalTimeout)
     }
   }
 
@@ -79,6 +80,7 @@ extension ClientCore {
   mutating func answered(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
     guard case .call(let id) = stream.owner, let call = calls[id], call.attempt == stream.attempt
     else { return }
+    if call.request.rule == .stream { adaptRenewalTimeout(to: result, after: now - call.sentAt) }
     switch result {
     case .success(let answer):
       if call.lease == nil { end(id, call, .success(answer)) } else { renewed(stream, id, answer) }
@@ -123,6 +125,19 @@ extension ClientCore {
   }
 
   // MARK: - Leases that are kept alive
+
+  /// A renewal is a write. If all disks are slow, no member would respond within a fixed timeout.
+  private mutating func adaptRenewalTimeout(
+    to result: Result<Bytes, CallFailure>, after elapsed: Duration
+  ) {
+    let limits = Self.renewalTimeouts
+    let doubled = min(max(elapsed * 2, limits.lowerBound), limits.upperBound)
+    switch result {
+    case .success: renewalTimeout = doubled
+    case .failure(.deadline): renewalTimeout = max(renewalTimeout, doubled)
+    case .failure: break
+    }
+  }
 
   private mutating func renewed(_ stream: Stream, _ id: StoreCallID, _ answer: Bytes) {
     guard var call = calls[id] else { return }
