@@ -83,6 +83,9 @@ extension ClientCore {
     if call.request.rule == .stream { adaptRenewalTimeout(to: result, after: now - call.sentAt) }
     switch result {
     case .success(let answer):
+      if call.turn == turn, let old = timedOutEndpoint.take(), old != endpoint {
+        moveWatches(from: old)
+      }
       if call.lease == nil { end(id, call, .success(answer)) } else { renewed(stream, id, answer) }
     case .failure(let failure): failed(stream, id, failure)
     }
@@ -96,6 +99,7 @@ extension ClientCore {
 
   private mutating func failed(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
     guard var call = calls[id] else { return }
+    if failure == .deadline { timedOutEndpoint = call.turn % configuration.endpointCount }
     blame(failure, since: call.turn)
     call.cause = failure.cause(after: call.cause)
     var verdict = verdict(call.request.rule, on: failure)

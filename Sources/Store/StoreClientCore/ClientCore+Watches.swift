@@ -47,6 +47,17 @@ extension ClientCore {
     emit(.cancel(Stream(owner: .watch(id), attempt: watch.attempt)))
   }
 
+  /// Resumes the watches of a member that did not respond at the one in use, which did. They would
+  /// otherwise receive nothing until a keepalive ping times out.
+  mutating func moveWatches(from old: Int) {
+    let affected = watches.filter { $0.value.turn % configuration.endpointCount == old }
+    for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.isTaken {
+      let stream = Stream(owner: .watch(id), attempt: watch.attempt)
+      emit(.cancel(stream))
+      ended(stream, nil)
+    }
+  }
+
   mutating func requestProgress(_ id: StoreWatchID) {
     guard let watch = watches[id] else { return }
     watches[id]?.owesProgress = true

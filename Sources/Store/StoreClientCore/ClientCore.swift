@@ -95,6 +95,8 @@ public struct ClientCore: Core {
   var authentication: Authentication
   /// Counts up with each member that failed; the remainder is the endpoint in use.
   private(set) var turn: Int
+  /// The endpoint at which a call last timed out, until another call has succeeded.
+  var timedOutEndpoint: Int?
   /// How long a lease renewal waits for a member before it tries the next one.
   var renewalTimeout = ClientCore.renewalTimeouts.lowerBound
   /// Attempts that wait for their time. Those under way have their deadlines with the connection.
