@@ -87,7 +87,8 @@ public struct StoreHealth: Sendable {
       .noSpaceAlarm, severity: .critical,
       "alarm NOSPACE: the store uses \(Self.usage(member)); objects cannot be created or changed",
       fix: hasRoom
-        ? "the store has enough space; run 'keelson store alarm disarm'"
+        ? "the alarm clears by itself once the largest request fits; to clear it now, run "
+          + "'keelson store alarm disarm'"
         : spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
     )
   }
