@@ -1,3 +1,4 @@
+import NodeAgent
 import Base
 import ClusterCore
 import CommandKit
