@@ -94,11 +94,14 @@ struct SidecarPlan {
   }
 
   /// Stops the node's sidecars, the API server and the pods, and removes the network.
-  func remove(steps: Steps) throws {
-    // A controller manager or scheduler that still runs waits for the store, and stays recorded.
+  ///
+  /// A controller manager or scheduler keeps running. It stays recorded for the store's next start,
+  /// unless the store `becomesCluster` and gets its own.
+  func remove(becomesCluster: Bool = false, steps: Steps) throws {
     let processes = try ClusterProcesses(folder: directory)
-    for role in ClusterComponent.Role.allCases where try processes.process(role.rawValue) == nil {
-      try Files.removeTree(directory.identity(of: role.rawValue))
+    for name in ClusterComponent.Role.allCases.map(\.rawValue)
+    where try becomesCluster || processes.process(name) == nil {
+      try Files.removeTree(directory.identity(of: name))
     }
     guard var plan = try read() else { return }
     plan.members = []

@@ -78,7 +78,7 @@ struct ClusterPlanning {
   private func activateAll(in plan: inout ClusterPlan) throws {
     guard plan.isStoreOnly else { return }
     // The cluster's own processes take the place of these sidecars.
-    try SidecarPlan(store: plan, directory: folder).remove(steps: steps)
+    try SidecarPlan(store: plan, directory: folder).remove(becomesCluster: true, steps: steps)
     let isFirstUp = plan.isStandaloneStore
     plan.activateAll()
     if isFirstUp {
