@@ -48,7 +48,7 @@ final class StoreMetrics: Sendable {
   /// Unix seconds; 0 before the first one of this process.
   let lastCompaction: Gauge
 
-  /// The values of the label `client_api_version`. They are fixed, so that no client can add series.
+  /// The values of the label `client_api_version`. They are fixed, so no client can add series.
   private static let clientVersions = ["unknown", "3.4", "3.5", "3.6", "3.7"]
 
   private final class StatsBox: Sendable {
