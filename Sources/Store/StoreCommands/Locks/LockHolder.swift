@@ -45,8 +45,13 @@ struct LockHolder {
     }
     let candidate = Candidate(name: name, lease: lease, client: client)
     let failure = await withTaskGroup(of: Void.self, returning: CommandFailure?.self) { group in
-      group.addTask { await Self.renew(candidate, sink) }
-      group.addTask { [value] in await Self.hold(candidate, value, sink) }
+      // Only after its first renewal does the client know when the lease expires.
+      let (renewals, renewed) = AsyncStream<Void>.makeStream()
+      group.addTask { await Self.renew(candidate, sink, renewed) }
+      group.addTask { [value] in
+        for await _ in renewals {}
+        if !Task.isCancelled { await Self.hold(candidate, value, sink) }
+      }
       defer { group.cancelAll() }
       do throws(CommandFailure) {
         try await handle(inputs, sink)
@@ -60,9 +65,13 @@ struct LockHolder {
     try await release(candidate, after: failure)
   }
 
-  private static func renew(_ candidate: Candidate, _ sink: AsyncStream<Input>.Continuation) async {
+  /// Renews the lease until that fails, and finishes `renewed` at the first success.
+  private static func renew(
+    _ candidate: Candidate, _ sink: AsyncStream<Input>.Continuation,
+    _ renewed: AsyncStream<Void>.Continuation
+  ) async {
     do throws(StoreError) {
-      for try await _ in candidate.client.keepAlive(id: candidate.lease) {}
+      for try await _ in candidate.client.keepAlive(id: candidate.lease) { renewed.finish() }
     } catch {
       sink.yield(.failed(error))
     }
