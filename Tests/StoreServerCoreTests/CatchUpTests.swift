@@ -132,6 +132,18 @@ import Testing
   }
 }
 
+@Suite struct `A new member` {
+  @Test func `delays its status for five seconds, and then reports it without a leader`() throws {
+    let cluster = try TestCluster()
+    for other in cluster.ids.dropFirst() { try cluster.kill(other) }
+    let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
+    cluster.pass(.seconds(5))
+    #expect(cluster.answers[origin] == nil)
+    cluster.pass(.seconds(2))
+    #expect(cluster.answers[origin]?.end == .ok)
+  }
+}
+
 @Suite struct `The mark of what is applied` {
   private let older = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let newer = AppliedMark(EntryID(term: Term(3), index: LogIndex(10)))

@@ -83,12 +83,13 @@ extension StoreMember {
 
   /// Whether a serializable read is served before the member has caught up.
   ///
-  /// Operators need the status of a member that cannot join. But most members join at once, and
-  /// their clients should not see revision 1, so a new member waits for two election timeouts.
+  /// Operators need the status of a member that cannot join. But the clients of a member that does
+  /// join should not see revision 1, so a new member waits almost as long as a request may take.
   func servesEarly(_ query: WaitingRead.Query) -> Bool {
     if case .members = query { return true }
     guard case .status = query else { return false }
-    return hasCaughtUpBefore || catchUp.ticks >= 2 * configuration.electionTicks
+    let delay = configuration.requestTimeout - configuration.electionTimeout
+    return hasCaughtUpBefore || configuration.heartbeat * catchUp.ticks >= delay
   }
 
   mutating func tickCatchUp() {
