@@ -57,17 +57,19 @@ import Testing
     WatchResponse(header: header(revision), created: true).encoded
   }
 
-  @Test func `a watch leaves a member that timed out once another one responds`() throws {
+  @Test(arguments: [true, false])
+  func `a watch leaves a member that timed out once another one responds`(isCreated: Bool) throws {
     var stage = ClientStage()
     stage.take(.watch(id, WatchCreateRequest(key: "k")))
     let first = try #require(stage.opened.first).stream
-    stage.take(.received(first, created(5)), .keepAlive(StoreCallID(1), lease: 7))
+    if isCreated { stage.take(.received(first, created(5))) }
+    stage.take(.keepAlive(StoreCallID(1), lease: 7))
     stage.take(.answered(try #require(stage.opened.first).stream, .failure(.deadline)))
     #expect(stage.cancelled.isEmpty && stage.endpoints == [1])
     let renewal = LeaseKeepAliveResponse(id: 7, ttl: 9).encoded
     stage.take(.answered(try #require(stage.opened.first).stream, .success(renewal)))
     #expect(stage.cancelled == [first] && stage.endpoints == [1])
-    let resumed = WatchCreateRequest(key: "k", startRevision: 6)
+    let resumed = WatchCreateRequest(key: "k", startRevision: isCreated ? 6 : 0)
     #expect(stage.sent == [WatchRequest(requestUnion: .create(resumed)).encoded])
   }
 

@@ -12,6 +12,8 @@ struct OpenWatch: Sendable {
   /// The member has taken the watch on the present stream. Until then it would answer a progress
   /// request for no watch at all, and so too early.
   var isTaken = false
+  /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
+  var hasStream = false
   var owesProgress = false
   var token = TokenUse()
 }
@@ -34,7 +36,7 @@ extension ClientCore {
     watch.attempt += 1
     watch.token.generation = authentication.generation
     watch.turn = turn
-    watch.isTaken = false
+    (watch.isTaken, watch.hasStream) = (false, true)
     let message = WatchRequest(requestUnion: .create(watch.cursor.request)).encoded
     emit(
       .open(
@@ -51,7 +53,7 @@ extension ClientCore {
   /// otherwise receive nothing until a keepalive ping times out.
   mutating func moveWatches(from old: Int) {
     let affected = watches.filter { $0.value.turn % configuration.endpointCount == old }
-    for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.isTaken {
+    for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.hasStream {
       let stream = Stream(owner: .watch(id), attempt: watch.attempt)
       emit(.cancel(stream))
       ended(stream, nil)
@@ -115,7 +117,7 @@ extension ClientCore {
         return emit(.tell(.delivered(id, .failure(error))))
       }
     }
-    watch.isTaken = false
+    (watch.isTaken, watch.hasStream) = (false, false)
     let delay = watch.delay.next()
     watches[id] = watch
     rest(stream, delay)
