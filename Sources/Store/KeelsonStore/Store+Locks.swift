@@ -45,22 +45,15 @@ extension Store {
   ) async throws -> Value {
     let lease = try await grantLease(seconds: leaseSeconds)
     let candidate = Candidate(name: name, lease: lease.id, client: client)
-    // Only after its first renewal does the client know when the lease expires.
-    let (renewals, renewed) = AsyncStream<Void>.makeStream()
     let result = await firstResult(
       of: {
-        for await _ in renewals {}
         let held = try await self.request { _ in try await candidate.acquire(value: value) }
         let lock = Lock(key: candidate.key.text, fencingToken: held.kvs.first?.createRevision ?? 0)
         return try await firstResult(of: { try await body(lock) }) {
           try await self.request { _ in try await candidate.awaitLoss(of: held) }
         }.get()
       },
-      while: {
-        try await self.request {
-          for try await _ in $0.keepAlive(id: lease.id) { renewed.finish() }
-        }
-      })
+      while: { try await self.request { _ in try await candidate.renew() } })
     // A new task is not cancelled. If the request fails, the lease expires instead.
     await Task { try? await revoke(lease) }.value
     return try result.get()

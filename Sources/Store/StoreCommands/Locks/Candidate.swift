@@ -11,6 +11,8 @@ package struct Candidate: Sendable {
   let lease: Int64
   package let key: Bytes
   private let prefix: Bytes
+  /// A stream without elements, which ends at the lease's first renewal.
+  private let firstRenewal = AsyncStream<Void>.makeStream()
 
   package init(name: String, lease: Int64, client: StoreClient) {
     self.client = client
@@ -21,9 +23,17 @@ package struct Candidate: Sendable {
 
   package static func prefix(of name: String) -> Bytes { ArgumentText.bytes(name + "/") }
 
+  /// Renews the lease until that fails or the task is cancelled. Run it beside `acquire`.
+  package func renew() async throws(StoreError) {
+    for try await _ in client.keepAlive(id: lease) { firstRenewal.continuation.finish() }
+  }
+
   /// Creates the key and waits until no older one exists. Returns the key as it was read then.
   /// Fails with `leaseExpired` if the key is deleted first.
   package func acquire(value: Bytes) async throws(StoreError) -> RangeResponse {
+    // Only after its first renewal does the client know when the lease expires.
+    for await _ in firstRenewal.stream {}
+    guard !Task.isCancelled else { throw .cancelled }
     let created = try await create(value: value)
     var older = RangeRequest(prefix: prefix)
     (older.maxCreateRevision, older.limit, older.keysOnly) = (created - 1, 1, true)

@@ -45,13 +45,8 @@ struct LockHolder {
     }
     let candidate = Candidate(name: name, lease: lease, client: client)
     let failure = await withTaskGroup(of: Void.self, returning: CommandFailure?.self) { group in
-      // Only after its first renewal does the client know when the lease expires.
-      let (renewals, renewed) = AsyncStream<Void>.makeStream()
-      group.addTask { await Self.renew(candidate, sink, renewed) }
-      group.addTask { [value] in
-        for await _ in renewals {}
-        if !Task.isCancelled { await Self.hold(candidate, value, sink) }
-      }
+      group.addTask { await Self.renew(candidate, sink) }
+      group.addTask { [value] in await Self.hold(candidate, value, sink) }
       defer { group.cancelAll() }
       do throws(CommandFailure) {
         try await handle(inputs, sink)
@@ -65,13 +60,9 @@ struct LockHolder {
     try await release(candidate, after: failure)
   }
 
-  /// Renews the lease until that fails, and finishes `renewed` at the first success.
-  private static func renew(
-    _ candidate: Candidate, _ sink: AsyncStream<Input>.Continuation,
-    _ renewed: AsyncStream<Void>.Continuation
-  ) async {
+  private static func renew(_ candidate: Candidate, _ sink: AsyncStream<Input>.Continuation) async {
     do throws(StoreError) {
-      for try await _ in candidate.client.keepAlive(id: candidate.lease) { renewed.finish() }
+      try await candidate.renew()
     } catch {
       sink.yield(.failed(error))
     }
