@@ -43,11 +43,10 @@ struct SidecarStatus {
 
     for role in ClusterComponent.Role.allCases {
       let name = role.rawValue
-      if stored.sidecars.contains(where: { $0.first?.hasPrefix(bytes: name + "-") == true }) {
-        continue
-      }
+      let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
+      if isCandidate == true { continue }
       let finding: Finding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      try await add(name, name, finding, isHung: isOverdue)
+      try await add(name, name, finding) { isCandidate == false && isOverdue($0) }
     }
     guard let plan = try SidecarPlan(store: store, directory: directory).read() else {
       return entries

@@ -10,8 +10,8 @@ import StoreClient
 struct StoredState: Sendable {
   var records: ClusterRecords?
   var elections: Elections?
-  /// The rows of the elected sidecars, if only the store runs.
-  var sidecars: [[String]] = []
+  /// The rows of the elected sidecars, if only the store runs and the elections could be read.
+  var sidecars: [[String]]?
   /// The keys below `/nodes/NAME/`, by node name.
   var nodes: [String: [KeyValue]] = [:]
 
@@ -28,7 +28,7 @@ struct StoredState: Sendable {
     }
     var state = StoredState(records: records, elections: await elections)
     for (node, entries) in zip(nodes, entries) { state.nodes[node] = entries }
-    if plan.isStoreOnly { state.sidecars = (try? await SidecarStatus.electionRows(client)) ?? [] }
+    if plan.isStoreOnly { state.sidecars = try? await SidecarStatus.electionRows(client) }
     await client.close()
     return state
   }

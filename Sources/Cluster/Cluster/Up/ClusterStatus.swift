@@ -141,7 +141,7 @@ struct ClusterStatus {
       ($0.name, try processes.process($0.name))
     }
     let sidecars = try await SidecarStatus(store: plan, directory: folder).local(stored, loop: loop)
-    view.add(sidecars, elected: stored.sidecars)
+    view.add(sidecars, elected: stored.sidecars ?? [])
     return view
   }
 
