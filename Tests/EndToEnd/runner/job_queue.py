@@ -43,17 +43,19 @@ def run(jobs: list[Job], limit: int, run_job: Callable[[Job], None]) -> None:
     pending = sorted(jobs, key=lambda job: not job.is_exclusive)
     running: dict[Future, Job] = {}
     sampled, busy = time.monotonic(), busy_seconds()
+    # A foreground job's load shows only in the next sample, so each sample allows one more of them.
+    has_spare_time, allowed = False, 0
     with ThreadPoolExecutor(limit) as pool:
         while running or pending and not interrupted.is_set():
-            has_spare_time = False
             if (elapsed := time.monotonic() - sampled) >= SAMPLE_SECONDS:
                 previous, sampled, busy = busy, time.monotonic(), busy_seconds()
                 has_spare_time = busy - previous < BUSY_SHARE_MAX * CORES * elapsed
-            while not interrupted.is_set() and (job := next_job(pending, list(running.values()), limit, has_spare_time)):
+                allowed = int(has_spare_time)
+            while not interrupted.is_set() and (job := next_job(pending, list(running.values()), limit, allowed > 0)):
                 pending.remove(job)
                 running[pool.submit(run_job, job)] = job
-                # The next sample shows the load of this job.
-                has_spare_time = has_spare_time and job.is_background
+                allowed -= not job.is_background
             for future in wait(running, SAMPLE_SECONDS / 3, FIRST_COMPLETED).done:
-                del running[future]
+                # Without an immediate replacement, short jobs would end as fast as they start.
+                allowed += not running.pop(future).is_background and has_spare_time
                 future.result()
