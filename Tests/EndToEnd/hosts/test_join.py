@@ -1,7 +1,6 @@
 """A cluster that `init` and `join` make of three control hosts and further nodes."""
 
 import concurrent.futures
-import contextlib
 import fcntl
 import json
 import re
@@ -71,14 +70,9 @@ class Joined(machines.Case):
                 client.settimeout(0.05)
                 return client.connect_ex((BALANCER, 80)) == 0
 
-        def chosen(host=self.first):
-            record = host.run(f"keelson store get /network/balancers/{BALANCER} --print-value-only")
+        def chosen():
+            record = self.first.run(f"keelson store get /network/balancers/{BALANCER} --print-value-only")
             return json.loads(record)["nodes"] if record.strip() else []
-
-        def is_replaced(victim, survivor):
-            # A read can fail while the store elects a leader.
-            with contextlib.suppress(AssertionError):
-                return chosen(survivor)[0] != victim.name
 
         self.first.kubectl("label", "nodes", *(node.name for node in self.nodes),
                            "node.kubernetes.io/exclude-from-external-load-balancers=")
@@ -94,9 +88,6 @@ class Joined(machines.Case):
             victim.power_off()
             lab.until(is_served, "another host to take the address")
             lab.measured("balancer-host-loss", time.monotonic() - begun)
-            # The lost host may have run the controller. If it returns as the first in the list, it takes the address back.
-            survivor = next(host for host in self.controls if host is not victim)
-            lab.until(lambda: is_replaced(victim, survivor), "another host to be first in the list")
             victim.power_on()
             victim.run("keelson up")
             self.setUp()

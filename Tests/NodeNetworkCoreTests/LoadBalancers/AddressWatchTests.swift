@@ -16,6 +16,7 @@ private struct Segment {
   /// These nodes do not reach the store, and so their reports and records stay as they are.
   var storeless: Set<String> = []
   var reports: [String: BalancerReport] = [:]
+  var hasReconciler = true
 
   init(_ names: String...) {
     self.names = names
@@ -28,7 +29,7 @@ private struct Segment {
   mutating func run(ticks: Int) {
     for _ in 0..<ticks {
       for name in names { tick(name) }
-      record.settle(address, among: reports)
+      if hasReconciler { record.settle(address, among: reports) }
     }
   }
 
@@ -66,6 +67,41 @@ private struct Segment {
       (segment.deaf, segment.storeless) = ([], [])
       segment.run(ticks: 5 * second)
       #expect(segment.holders == ["b"] && segment.record.term == 2)
+    }
+  }
+
+  @Test func `leave it where it is when the lost node restarts before the record changes`() {
+    for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
+      (segment.deaf, segment.storeless, segment.hasReconciler) = (["a"], ["a"], false)
+      segment.run(ticks: 2 * second)
+      (segment.deaf, segment.storeless, segment.watches["a"]) = ([], [], nil)
+      for _ in 0..<5 * second {
+        segment.run(ticks: 1)
+        #expect(segment.holders == ["b"])
+      }
+      segment.hasReconciler = true
+      segment.run(ticks: second)
+      #expect(segment.holders == ["b"] && segment.record.nodes[0] == "b")
+    }
+  }
+
+  @Test func `list the holder first when the node that replaced it restarts`() {
+    var segment = Segment("a", "b")
+    segment.deaf = ["a"]
+    segment.run(ticks: 2 * second)
+    #expect(segment.holders == ["a", "b"] && segment.record.nodes == ["b", "a"])
+    (segment.deaf, segment.watches["b"]) = ([], nil)
+    segment.run(ticks: second)
+    #expect(segment.holders == ["a"] && segment.record.nodes == ["a", "b"])
+  }
+
+  @Test func `keep it at a first node that restarts within the timeout`() {
+    for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
+      segment.watches["a"] = nil
+      segment.run(ticks: 2)
+      #expect(segment.holders == ["a"])
+      segment.run(ticks: 2 * second)
+      #expect(segment.holders == ["a"] && segment.record.term == 1)
     }
   }
 

@@ -1,16 +1,16 @@
 import NetworkModel
 
-/// Decides whether this node announces one address for which it is chosen.
+/// Decides whether this node announces one address for which it is listed.
 ///
-///     standing by --it is the record's first, or the holder is silent--> holding
-///          ^                                                                |
-///          +---------it hears a better claim, or it is cut off -------------+
+///     standby --it is listed first and no node has taken over, or the holder is silent--> holder
+///        ^                                                                                  |
+///        +------------------it receives a better claim, or it is partitioned----------------+
 ///
-/// As in VRRP (RFC 9568), stepping in needs nobody's leave, because the lost host may have led the
-/// store too. The store has the last word: of two claims the better is the one by the newer record,
-/// and then the one whose node comes first in it.
+/// As in VRRP (RFC 9568), a node takes over without a write to the store, because the lost host may
+/// have been the store's leader. Of two claims, the one with the newer record is better, and then
+/// the one whose node is listed first.
 ///
-/// Time is counted in ticks, so a process that was stalled blames nobody for the silence.
+/// Time is counted in ticks, so a process that was stalled does not consider other nodes silent.
 struct AddressWatch: Sendable {
   var record: BalancerRecord {
     didSet {
@@ -29,6 +29,8 @@ struct AddressWatch: Sendable {
   private var claimedTerm: Int64 = 0
   /// The ticks since the neighbours may last have learnt of another station.
   private var undisputed = 0
+  /// The ticks since this node was listed or its process started.
+  private var age = 0
 
   /// A node counts as lost after this many ticks without a beat.
   private static let silentTicks = 6
@@ -54,13 +56,18 @@ struct AddressWatch: Sendable {
     unheard = unheard.mapValues { $0 + 1 }.filter { $0.value < Self.silentTicks }
     unclaimed += 1
     undisputed += 1
+    age += 1
   }
 
   mutating func hear(_ stand: Beat.Stand, from other: String) {
     guard other != node else { return }
     let isChosen = record.nodes.contains(other)
     if isChosen { unheard[other] = 0 }
-    guard stand.holds else { return }
+    guard stand.holds else {
+      // The first node leaves the address here. Only a claim in this term moves this node up.
+      if holds, other == record.nodes.first, stand.term == record.term { heldSince = record.term }
+      return
+    }
     undisputed = 0
     guard isChosen || stand.term > record.term else { return }
     (unclaimed, claimedTerm) = (0, stand.term)
@@ -77,7 +84,9 @@ struct AddressWatch: Sendable {
       (heldSince, unclaimed) = (nil, 0)
       return
     }
-    let isNamed = elders.isEmpty && claimedTerm <= record.term && hasStore
+    // Another node may have taken over during a restart, without being first in the record yet.
+    let hasListened = unheard.count == record.nodes.count - 1 || age >= Self.silentTicks / 2
+    let isNamed = elders.isEmpty && hasStore && hasListened && claimedTerm < record.term
     let turn = Self.turnTicks * elders.count { unheard[$0] != nil }
     // Only a beat from well within the silence shows that the fault is the holder's.
     let hasWitness = unheard.contains { $0.value <= Self.silentTicks / 2 }
