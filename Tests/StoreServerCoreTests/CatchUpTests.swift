@@ -133,7 +133,7 @@ import Testing
 }
 
 @Suite struct `A new member` {
-  @Test func `delays its status for five seconds, and then reports it without a leader`() throws {
+  @Test func `delays its status for a few seconds, and then reports it without a leader`() throws {
     let cluster = try TestCluster()
     for other in cluster.ids.dropFirst() { try cluster.kill(other) }
     let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
