@@ -94,6 +94,14 @@ extension ClusterSnapshot {
     #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("check the disk"))
   }
 
+  @Test mutating func `a sidecar whose keys could not be read is not healthy`() {
+    var sidecar = ClusterSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
+    sidecar.state = .unknown
+    snapshot.failedSidecars = [sidecar]
+    #expect(snapshot.ids == ["SchedulerDown"] && ClusterHealth(snapshot).needsAction)
+    #expect(ClusterHealth(snapshot).findings[0].fix.contains("could not be read"))
+  }
+
   @Test mutating func `a member that only this host cannot reach is not down`() {
     (snapshot.members[1].failure, snapshot.members[1].servesReads) = ("timed out", false)
     #expect(snapshot.ids == ["StoreUnreachable"])

@@ -27,14 +27,17 @@ struct SidecarStatus {
     guard store.isStoreOnly else { return [] }
     let processes = try ClusterProcesses(folder: directory)
     var entries: [Entry] = []
+    // `isHung` returns nil if the read that it depends on has failed.
     func add(
       _ name: String, _ command: String, _ finding: Finding.ID,
-      isHung: (ProcessStatus) async throws -> Bool
+      isHung: (ProcessStatus) async throws -> Bool?
     ) async throws {
       guard Files.exists(directory.identity(of: name)) else { return }
       let process = try processes.process(name)
       var sidecar = ClusterSnapshot.Sidecar(name, command: command, finding: finding)
-      if let process { sidecar.state = try await isHung(process) ? .notResponding : .running }
+      if let process {
+        sidecar.state = try await isHung(process).map { $0 ? .notResponding : .running } ?? .unknown
+      }
       entries.append((sidecar, process))
     }
     func isOverdue(_ process: ProcessStatus) -> Bool {
@@ -46,7 +49,7 @@ struct SidecarStatus {
       let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
       if isCandidate == true { continue }
       let finding: Finding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      try await add(name, name, finding) { isCandidate == false && isOverdue($0) }
+      try await add(name, name, finding) { isOverdue($0) ? isCandidate.map { !$0 } : false }
     }
     guard let plan = try SidecarPlan(store: store, directory: directory).read() else {
       return entries
@@ -58,8 +61,8 @@ struct SidecarStatus {
     }
     for node in plan.nodes {
       try await add(node, "agent --node \(node)", .nodeAgentDown) { process in
-        isOverdue(process)
-          && stored.nodes[node].map { NodeHealth(node, entries: $0).hasHeartbeat } == false
+        guard isOverdue(process) else { return false }
+        return stored.nodes[node].map { !NodeHealth(node, entries: $0).hasHeartbeat }
       }
     }
     guard let network = plan.activeNetwork(in: directory) else { return entries }

@@ -38,8 +38,10 @@ public struct ClusterHealth: Sendable {
     let ofSidecars = snapshot.failedSidecars.map {
       Finding(
         $0.finding, subject: $0.name, "the sidecar \($0.name) is \($0.state.rawValue)",
-        fix: ($0.state == .notResponding ? "stop it, then " : "")
-          + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
+        fix: $0.state == .unknown
+          ? "its keys in the store could not be read; run 'keelson status' again"
+          : ($0.state == .notResponding ? "stop it, then " : "")
+            + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
     }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings

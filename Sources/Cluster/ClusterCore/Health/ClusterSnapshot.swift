@@ -30,6 +30,8 @@ public struct ClusterSnapshot: Sendable {
       case running
       case notResponding = "not responding"
       case notRunning = "not running"
+      /// Its process runs, but its keys in the store could not be read.
+      case unknown = "in an unknown state"
     }
 
     public init(_ name: String, command: String, finding: Finding.ID) {
