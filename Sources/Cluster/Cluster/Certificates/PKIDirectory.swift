@@ -14,24 +14,27 @@ struct PKIDirectory {
   static let serviceAccounts = "service-accounts"
 
   private static let removal = "delete the file so that it is regenerated"
+  private static let bundles = ParsedFiles { try Certificate.all(inPEM: $0) }
+  private static let keys = ParsedFiles { try PrivateKey(pem: $0) }
 
   /// Reads the certificates of one file, of which a missing file has none.
   func certificates(_ name: String, ifDamaged advice: String = removal) throws -> [Certificate] {
-    try read(cluster.certificate(name), advice, Certificate.all(inPEM:)) ?? []
+    try read(cluster.certificate(name), advice, Self.bundles) ?? []
   }
 
   func key(_ name: String, ifDamaged advice: String = removal) throws -> PrivateKey? {
-    try read(cluster.key(name), advice) { try PrivateKey(pem: $0) }
+    try read(cluster.key(name), advice, Self.keys)
   }
 
-  /// Reads a leaf's certificate, or returns nil where it or its key is missing or damaged, or where
-  /// they do not belong together. Nothing is lost by making such a leaf anew.
+  /// Reads a leaf certificate. Returns nil if it or its key is missing or damaged, or if they do
+  /// not match. Such a certificate can be issued again without loss.
   func leaf(_ name: String) throws -> Certificate? {
-    guard let certificate = try bytes(cluster.certificate(name)),
-      let key = try bytes(cluster.key(name))
+    let (path, keyPath) = (cluster.certificate(name), cluster.key(name))
+    guard let pem = try bytes(path), let keyPEM = try bytes(keyPath),
+      let leaf = try? Self.bundles.value(of: path, contents: pem).first,
+      let key = try? Self.keys.value(of: keyPath, contents: keyPEM)
     else { return nil }
-    guard let leaf = try? Certificate(pem: certificate) else { return nil }
-    return try? leaf.belongs(to: PrivateKey(pem: key)) ? leaf : nil
+    return leaf.belongs(to: key) ? leaf : nil
   }
 
   func write(_ certificates: [Certificate], as name: String) throws {
@@ -85,11 +88,11 @@ struct PKIDirectory {
   }
 
   private func read<Value>(
-    _ path: String, _ advice: String, _ decode: (Bytes) throws -> Value
+    _ path: String, _ advice: String, _ parsed: ParsedFiles<Value>
   ) throws -> Value? {
     guard let bytes = try bytes(path) else { return nil }
     do {
-      return try decode(bytes)
+      return try parsed.value(of: path, contents: bytes)
     } catch {
       throw CommandError("cannot parse \(path): \(error)", advice: advice)
     }
