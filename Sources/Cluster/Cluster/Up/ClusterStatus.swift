@@ -160,10 +160,13 @@ struct ClusterStatus {
     let process = try processes.process(server.name)
     do {
       let probe = try ReadinessProbe(plan: access.plan, folder: access.folder, loop: access.loop)
-      // An API server stays ready without the store, because it still serves from its cache.
-      async let store = probe.state(of: server, check: "/etcd")
+        .persistent
+      defer { probe.close() }
       var state = await probe.state(of: server)
-      if await store != .ready, state == .ready { state = .notReady("store not reachable") }
+      // An API server stays ready without the store, because it still serves from its cache.
+      if state == .ready, await probe.state(of: server, check: "/etcd") != .ready {
+        state = .notReady("store not reachable")
+      }
       var status = APIServer(plan: server, process: process, state: state)
       if state == .ready {
         (status.unreadableKeys, status.isHistoryFailing) = try await probe.faults(of: server)

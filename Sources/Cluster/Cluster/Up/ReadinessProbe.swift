@@ -24,12 +24,15 @@ enum Readiness: Hashable {
 /// Asks the processes of a cluster on this host whether they are ready.
 struct ReadinessProbe: Sendable {
   let http: HTTPClient
+  private let loop: EventLoop
+  private var reusesConnection = false
 
   private static let timeout = Duration.seconds(2)
 
   /// Makes a probe for plain HTTP.
   init(loop: EventLoop) {
     http = HTTPClient(loop: loop, settings: ChannelSettings())
+    self.loop = loop
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
@@ -43,6 +46,19 @@ struct ReadinessProbe: Sendable {
       .client(
         administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: bodyBytesMax)
+    self.loop = loop
+  }
+
+  /// A probe for the API servers that keeps its connection open until `close`. A TLS handshake
+  /// costs both sides far more than the request.
+  var persistent: ReadinessProbe {
+    var probe = self
+    probe.reusesConnection = true
+    return probe
+  }
+
+  func close() {
+    loop.submit { http.close() }
   }
 
   /// `check` is the path of a single check, such as `/etcd`.
@@ -54,8 +70,7 @@ struct ReadinessProbe: Sendable {
   func faults(of server: ClusterAPIServer) async throws -> (
     unreadableKeys: Int, isHistoryFailing: Bool
   ) {
-    let response = try await http.send("GET", URL(server.url + "/metrics"), timeout: Self.timeout)
-    let lines = response.body.text.split(byte: "\n")
+    let lines = try await get(URL(server.url + "/metrics")).body.text.split(byte: "\n")
     func value(_ name: String) -> Int {
       lines.lazy.compactMap { $0.removingPrefix(name + " ") }.first.flatMap { Int($0) } ?? 0
     }
@@ -82,7 +97,7 @@ struct ReadinessProbe: Sendable {
   /// or its user may have chosen another port.
   func timesOut(at origin: String) async -> Bool {
     do {
-      _ = try await http.send("GET", URL(origin + "/readyz"), timeout: Self.timeout)
+      _ = try await get(URL(origin + "/readyz"))
       return false
     } catch {
       if case HTTPClientError.timedOut = error { return true }
@@ -92,10 +107,23 @@ struct ReadinessProbe: Sendable {
 
   private func state(at origin: String, path: String = "/readyz") async -> Readiness {
     do {
-      let response = try await http.send("GET", URL(origin + path), timeout: Self.timeout)
+      let response = try await get(URL(origin + path))
       return response.status == .ok ? .ready : .notReady(response.body.text)
     } catch {
       return .unreachable("\(error)")
+    }
+  }
+
+  private func get(_ url: URL) async throws -> HTTPResponse {
+    guard reusesConnection, let port = url.effectivePort else {
+      return try await http.send("GET", url, timeout: Self.timeout)
+    }
+    let request = HTTPClient.Request("GET", url.target)
+    let server = HTTPClient.Server(Endpoint(host: url.host, port: port))
+    return try await withCheckedThrowingContinuation { continuation in
+      loop.submit {
+        http.send(request, to: server, timeout: Self.timeout) { continuation.resume(with: $0) }
+      }
     }
   }
 }

@@ -61,7 +61,8 @@ final class MovingAddress {
   private let key: SymmetricKey
   private let loop: EventLoop
   private let logger: Logger
-  private let askServer: @Sendable (_ check: String) async -> Readiness
+  private let probe: ReadinessProbe
+  private let server: ClusterAPIServer
   private var election: AddressElection
   private var port: UDPPort?
   private var detector: AddressConflictDetector?
@@ -102,8 +103,8 @@ final class MovingAddress {
   {
     guard let membership = plan.membership, let held = HeldAddress(membership) else { return nil }
     let own = membership.host.address
-    let probe = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
-    askServer = { await probe.state(of: plan.apiServers[0], check: $0) }
+    probe = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
+    server = plan.apiServers[0]
     (self.held, self.loop, self.logger) = (held, loop, logger)
     key = try .ofControlHost(in: folder)
     others = plan.others(with: .controlPlane).map(\.address)
@@ -204,9 +205,11 @@ final class MovingAddress {
     let own = LoopBound(self, on: loop)
     let begun = Machine.now()
     let asksForStore = election.hasConflict || begun - storeSeen > Self.storePatience / 2
-    Task(executorPreference: loop) { [askServer, loop] in
-      let serves = await askServer("") == .ready
-      let hasStore = serves && asksForStore ? await askServer("/etcd") == .ready : false
+    Task(executorPreference: loop) { [probe, server, loop] in
+      let serves = await probe.persistent.state(of: server) == .ready
+      // This check uses a new connection, so it also fails if new clients cannot connect.
+      let hasStore =
+        serves && asksForStore ? await probe.state(of: server, check: "/etcd") == .ready : false
       loop.submit { own.value.looked(serves: serves, hasStore: hasStore, begun: begun) }
     }
   }
