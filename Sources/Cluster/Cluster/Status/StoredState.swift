@@ -1,5 +1,6 @@
 import Base
 import ClusterCore
+import CommandKit
 import EtcdAPI
 import EventLoop
 import JSON
@@ -35,7 +36,10 @@ struct StoredState: Sendable {
 }
 
 extension StoreAccess {
-  /// Reads the cluster's records from all members at once, so that a failed member causes no delay.
+  /// The delay before the other members are tried. The first is the local one, if there is one.
+  private static let fallbackDelay = Duration.milliseconds(200)
+
+  /// Reads the cluster's records from any member, without waiting for the timeout of a failed one.
   /// Returns the first result with a client of that member, which the caller must close.
   func firstServingMember() async throws -> (client: StoreClient, records: ClusterRecords)? {
     let urls = plan.roles.isServer ? plan.endpoints : plan.nodeEndpoints(from: .loopback)
@@ -43,7 +47,10 @@ extension StoreAccess {
     let clients = urls.compactMap { try? client([$0], timeout: ClusterStatus.timeout) }
     let first = await withTaskGroup(of: (index: Int, records: ClusterRecords)?.self) { group in
       for (index, client) in clients.enumerated() {
-        group.addTask { (try? await HostStore(client).records()).map { (index, $0) } }
+        group.addTask {
+          if index > 0, (try? await loop.sleep(for: Self.fallbackDelay)) == nil { return nil }
+          return (try? await HostStore(client).records()).map { (index, $0) }
+        }
       }
       for await case let result? in group {
         group.cancelAll()

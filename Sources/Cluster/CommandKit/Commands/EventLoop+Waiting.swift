@@ -19,11 +19,11 @@ extension EventLoop {
     }
   }
 
-  /// Throws afterwards if the task was cancelled meanwhile.
+  /// Suspends the task for a time. Throws as soon as the task is cancelled.
   public func sleep(for time: Duration) async throws {
-    await withCheckedContinuation { continuation in
-      submit { [self] in _ = schedule(after: time) { continuation.resume() } }
-    }
+    let (stream, continuation) = AsyncStream<Void>.makeStream()
+    submit { [self] in _ = schedule(after: time) { continuation.finish() } }
+    for await _ in stream {}
     try Task.checkCancellation()
   }
 }
