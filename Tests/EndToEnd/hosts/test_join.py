@@ -114,6 +114,16 @@ class Joined(machines.Case):
         self.assertNotIn(machines.API_ADDRESS, holder.run("ip address"))
 
     @lab.slow(20)
+    def test_the_address_leaves_a_host_whose_api_server_gets_no_new_connections(self):
+        holder, = [host for host in self.controls if machines.API_ADDRESS in host.run("ip address")]
+        holder.run("nft 'table ip cut { chain in { type filter hook input priority 0"
+                   "; tcp dport 6443 tcp flags == syn reject with tcp reset; }; }'")
+        self.addCleanup(holder.run, "nft delete table ip cut")
+        lab.until(lambda: machines.API_ADDRESS not in holder.run("ip address"), "the address to move")
+        with machines.Writer(holder) as writer:
+            writer.goes_on()
+
+    @lab.slow(20)
     def test_no_request_fails_while_all_authorities_are_replaced(self):
         self.run_pod("talker", self.nodes[0], "echo hello; exec sleep 3600")
         second = self.controls[1]

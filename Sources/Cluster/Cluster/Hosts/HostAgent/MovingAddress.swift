@@ -206,10 +206,11 @@ final class MovingAddress {
     let begun = Machine.now()
     let asksForStore = election.hasConflict || begun - storeSeen > Self.storePatience / 2
     Task(executorPreference: loop) { [probe, server, loop] in
-      let serves = await probe.persistent.state(of: server) == .ready
-      // This check uses a new connection, so it also fails if new clients cannot connect.
+      // Some checks need a new connection, to detect a server that only serves its existing ones.
+      let serves = await (asksForStore ? probe : probe.persistent).state(of: server) == .ready
       let hasStore =
-        serves && asksForStore ? await probe.state(of: server, check: "/etcd") == .ready : false
+        serves && asksForStore
+        ? await probe.persistent.state(of: server, check: "/etcd") == .ready : false
       loop.submit { own.value.looked(serves: serves, hasStore: hasStore, begun: begun) }
     }
   }
