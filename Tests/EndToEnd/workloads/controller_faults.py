@@ -5,11 +5,14 @@
 KEELSON_WHOLE=1 runs ten times as many generated reports.
 """
 
+import base64
 import copy
+import http.client
 import json
 import os
 import random
 import signal
+import ssl
 import sys
 import tempfile
 from pathlib import Path
@@ -73,16 +76,31 @@ def mutated(report, rng):
 
 
 class Case(lab.Case):
+    def setUp(self):
+        access = json.loads(Path(self.cluster.folder, "client.json").read_text())
+        tls = ssl.create_default_context(cafile=access["cacert"])
+        tls.load_cert_chain(access["cert"], access["key"])
+        self.store = http.client.HTTPSConnection(access["endpoints"][0].removeprefix("https://"), context=tls,
+                                                 timeout=lab.DEADLINE_SECONDS)
+        self.addCleanup(self.store.close)
+
+    def kv(self, method, **fields):
+        """Calls the store's JSON gateway. A process for each of thousands of writes would cost most of the time."""
+        body = {name: base64.b64encode(text.encode()).decode() for name, text in fields.items()}
+        self.store.request("POST", f"/v3/kv/{method}", json.dumps(body))
+        response = self.store.getresponse()
+        text = response.read()
+        self.assertEqual(response.status, 200, text)
+        return json.loads(text)
+
     def put(self, key, value):
-        self.cluster.keelson("store", "put", key, input=json.dumps(value))
+        self.kv("put", key=key, value=json.dumps(value))
 
     def report(self, node, name, value):
         self.put(f"/nodes/{node}/actual/{name}", value)
 
     def revision(self, key):
-        def read():
-            return json.loads(self.cluster.keelson("store", "get", key, "-w", "json").stdout).get("kvs")
-        return int(lab.until(read, key)[0]["mod_revision"])
+        return int(lab.until(lambda: self.kv("range", key=key).get("kvs"), key)[0]["mod_revision"])
 
     def register(self, node, report):
         self.put(f"/nodes/{node}/heartbeat", {})
@@ -103,6 +121,7 @@ class Case(lab.Case):
 
 class NodeReports(Case):
     def setUp(self):
+        super().setUp()
         self.put("/nodes/marker/heartbeat", {})
         self.running = self.pids("controller-manager", "scheduler", "apiserver")
 
@@ -189,7 +208,7 @@ class NodeReports(Case):
                 error.add_note(f"seed {seed}")
                 raise
             self.delete(f"new-{seed}", gracePeriodSeconds=0)
-            self.cluster.keelson("store", "del", f"/nodes/fuzz/actual/pods/static-{seed}")
+            self.kv("deleterange", key=f"/nodes/fuzz/actual/pods/static-{seed}")
         self.assertTrue(self.get("", "persistentvolumes")["items"], "no volume report was accepted")
         for name in self.running:
             self.assertNotRegex(self.cluster.log(name), "undecodable|unreadable")
