@@ -17,10 +17,9 @@ def root(*further):
     folder is not to be changed."""
     build = runpy.run_path(str(PACKAGE / "build"))
     packages = ["systemd-sysv", *build["run_time_packages"](), *further]
-    mirror = supplies.mirror()
 
     def fill(folder):
-        target = f"{folder}/root"
+        target, mirror = f"{folder}/root", supplies.mirror()
         for command in ([lab.need("debootstrap", "debootstrap"), "--variant=minbase", "bookworm", target, mirror],
                         ["chroot", target, "apt-get", "install", "-y", "--no-install-recommends", *packages],
                         ["chroot", target, "apt-get", "clean"]):
