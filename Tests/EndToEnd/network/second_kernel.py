@@ -44,6 +44,8 @@ KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off audit=0 nowatchdog
                 "no_timer_check rcupdate.rcu_cpu_stall_timeout=300 "
                 # These save the emulator from clearing memory, and from translating code again.
                 "init_on_alloc=0 transparent_hugepage=never norandmaps")
+# Calibration loops are half of the boot if each nanosecond takes an instruction.
+OWN_TIME_KERNEL_FLAGS = "noapictimer acpi=noirq lpj=1000000"
 # With ERMS, programs copy memory with an instruction that QEMU emulates byte by byte.
 CPU = "max,la57=off,erms=off"
 
@@ -123,7 +125,8 @@ def run(command, booted_root=None, own_time=False, apparmor=False):
         subprocess.run(
             [qemu, "-no-user-config", "-nodefaults", "-no-reboot", "-display", "none", "-m", "4096",
              "-accel", "tcg", "-cpu", CPU, "-kernel", f"{folder}/vmlinux",
-             "-initrd", f"{folder}/initrd", "-append", f"{KERNEL_FLAGS} apparmor={int(apparmor)}",
+             "-initrd", f"{folder}/initrd",
+             "-append", f"{KERNEL_FLAGS} apparmor={int(apparmor)} {OWN_TIME_KERNEL_FLAGS if own_time else ''}",
              *(["-icount", "shift=0"] if own_time else []),
              "-serial", f"file:{job}/console", "-serial", "stdio",
              "-virtfs", f"{share}host,readonly=on,path={booted_root or '/'}",

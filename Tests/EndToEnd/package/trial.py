@@ -39,22 +39,16 @@ def built(pattern):
     return found[0]
 
 
-class OnACopy(unittest.TestCase):
+class WithoutSystemd(unittest.TestCase):
     maxDiff = None
-
-    def original(self):
-        return ROOT
 
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")), "root")
-        lab.run("cp", "-a", self.original(), str(self.root))
+        lab.run("cp", "-a", ROOT, str(self.root))
         (self.root / "trial").mkdir()
         shutil.copy(built("*.deb"), self.root / "trial/keelson.deb")
-        shutil.copy(HERE / "steps.sh", self.root / "trial")
         shutil.copy(built("*.tar.gz"), self.root / "trial/keelson.tar.gz")
 
-
-class WithoutSystemd(OnACopy):
     def files(self):
         paths = {str(path.relative_to(self.root)) for path in self.root.rglob("*")}
         return {path for path in paths if not path.startswith(UNCOMPARED)}
@@ -128,7 +122,25 @@ class WithoutSystemd(OnACopy):
                     self.assertIn(line.strip(), shown.stdout, page.name)
 
 
-class UnderSystemd(OnACopy):
+class InGuest(unittest.TestCase):
+    def original(self):
+        return ROOT
+
+    def setUp(self):
+        scratch = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        self.root = scratch / "root"
+        for directory in "root", "upper/trial", "work":
+            (scratch / directory).mkdir(parents=True)
+        lab.run("mount", "-t", "overlay", "root", str(self.root),
+                "-o", f"lowerdir={self.original()},upperdir={scratch}/upper,workdir={scratch}/work")
+        self.addCleanup(lab.run, "umount", str(self.root))
+        shutil.copy(HERE / "steps.sh", self.root / "trial")
+        # The guest would need half a minute to decompress the package. WithoutSystemd installs the original.
+        lab.run("dpkg-deb", "--raw-extract", str(built("*.deb")), f"{scratch}/package")
+        lab.run("dpkg-deb", "-Znone", "--build", f"{scratch}/package", f"{self.root}/trial/keelson.deb")
+
+
+class UnderSystemd(InGuest):
     def test_the_units_are_started_killed_and_started_again(self):
         unit = re.search(r"```ini\n(.*?)```", (MANUAL / "operations/nodes.md").read_text(), re.S)[1]
         (self.root / "trial/keelson-node-shutdown.service").write_text(unit)
@@ -136,7 +148,7 @@ class UnderSystemd(OnACopy):
         self.assertEqual(second_kernel.run(["/trial/under-systemd"], booted_root=self.root, own_time=True), 0)
 
 
-class BesideFirewalls(OnACopy):
+class BesideFirewalls(InGuest):
     """The guest has systemd, cgroup v2, AppArmor and IPVS."""
 
     def original(self):
