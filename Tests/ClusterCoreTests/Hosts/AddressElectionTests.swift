@@ -122,6 +122,18 @@ private struct Link {
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
   }
 
+  @Test func `is not taken by a host without quorum after a late tick`() {
+    for delay in stride(from: 200, through: 2000, by: 50) {
+      var now = Instant(nanoseconds: 0)
+      var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
+      for tick in 0..<20 {
+        now = now + .milliseconds(tick == 10 ? delay : 200)
+        #expect(election.tick(isReady: true, others: [], now: now) == nil, "\(delay) ms")
+        if election.needsARPProbe { election.observeOtherHolder(now: now) }
+      }
+    }
+  }
+
   /// A host counts as ready for 8 seconds after it has lost the store.
   @Test(arguments: [(true, true), (true, false), (false, true)])
   func `leaves a host without quorum, and is not claimed by one`(isDeaf: Bool, isMute: Bool) {

@@ -83,8 +83,9 @@ public struct AddressElection: Sendable {
   /// addresses, so that one takes it and the others hear of that in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
     self.isReady = isReady
-    // A host that was stalled may have claims waiting that it has not read yet.
-    let wasStalled = now - lastTick > Self.silenceMax
+    // A host that was stalled may have unread claims, and has sent too few ARP probes to know that
+    // a conflict is over.
+    let wasStalled = now - lastTick > Self.conflictTimeout - Self.interval
     lastTick = now
     let turn = Self.interval * 2 * others.count { $0 < own }
     let isVacant = now - lastClaim >= Self.silenceMax + turn + (isReady ? .zero : Self.patience)
