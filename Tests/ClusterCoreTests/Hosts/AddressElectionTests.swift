@@ -124,13 +124,30 @@ private struct Link {
 
   @Test func `is not taken by a host without quorum after a late tick`() {
     for delay in stride(from: 200, through: 2000, by: 50) {
-      var now = Instant(nanoseconds: 0)
-      var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
-      for tick in 0..<20 {
-        now = now + .milliseconds(tick == 10 ? delay : 200)
-        #expect(election.tick(isReady: true, others: [], now: now) == nil, "\(delay) ms")
-        if election.needsARPProbe { election.observeOtherHolder(now: now) }
+      for late in 0..<10 {
+        var now = Instant(nanoseconds: 0)
+        var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
+        for tick in 0..<20 {
+          now = now + .milliseconds(tick == late ? delay : 200)
+          let claim = election.tick(isReady: true, others: [], now: now)
+          #expect(claim == nil, "tick \(late) after \(delay) ms")
+          if election.needsARPProbe { election.observeOtherHolder(now: now) }
+        }
       }
+    }
+  }
+
+  @Test(arguments: [200, 550, 850])
+  func `is taken and released by a host whose ticks are all late`(interval: Int) {
+    var now = Instant(nanoseconds: 0)
+    var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
+    for hasOtherHolder in [false, true, false] {
+      for _ in 0..<10 {
+        now = now + .milliseconds(interval)
+        _ = election.tick(isReady: true, others: [], now: now)
+        if hasOtherHolder { election.observeOtherHolder(now: now) }
+      }
+      #expect(election.holds == !hasOtherHolder)
     }
   }
 

@@ -30,8 +30,9 @@ public struct AddressElection: Sendable {
 
   /// ARP probes begin after two missing claims, so their result is known before `silenceMax`.
   private static let probeDelay = Duration.milliseconds(400)
-  /// A conflict is over when three ARP probes in a row get no response.
-  private static let conflictTimeout = Duration.milliseconds(700)
+  /// A conflict is over when this many ARP probes in a row get no response. Probes are counted
+  /// instead of timed, because a late tick also delays its probe.
+  private static let unansweredProbesMax = 3
   /// During a conflict, a successful store check is valid for this long.
   private static let quorumValidity = Duration.seconds(1)
 
@@ -41,8 +42,8 @@ public struct AddressElection: Sendable {
   private var lastClaim: Instant
   private var lastReadyClaim: Instant
   private var lastTick: Instant
-  /// The first and the latest ARP packet in which another host used the address.
-  private var conflict: (since: Instant, last: Instant)?
+  /// The first ARP packet in which another host used the address, and the probes since its latest.
+  private var conflict: (since: Instant, probes: Int)?
   /// The latest successful store check.
   private var quorum: (begun: Instant, ended: Instant)?
 
@@ -73,7 +74,7 @@ public struct AddressElection: Sendable {
   /// Records an ARP packet in which another host uses the address.
   public mutating func observeOtherHolder(now: Instant) {
     guard holds || now - lastClaim >= Self.probeDelay else { return }
-    conflict = (conflict?.since ?? now, now)
+    conflict = (conflict?.since ?? now, 0)
   }
 
   /// Records that this host's API server has completed a linearizable read.
@@ -83,14 +84,16 @@ public struct AddressElection: Sendable {
   /// addresses, so that one takes it and the others hear of that in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
     self.isReady = isReady
-    // A host that was stalled may have unread claims, and has sent too few ARP probes to know that
-    // a conflict is over.
-    let wasStalled = now - lastTick > Self.conflictTimeout - Self.interval
+    // A host that was stalled may have unread claims.
+    let wasStalled = now - lastTick > Self.silenceMax
+    let hasProbed = needsARPProbe
     lastTick = now
     let turn = Self.interval * 2 * others.count { $0 < own }
-    let isVacant = now - lastClaim >= Self.silenceMax + turn + (isReady ? .zero : Self.patience)
+    let silence = Self.silenceMax + turn + (isReady ? .zero : Self.patience)
+    let isVacant = hasProbed && now - lastClaim >= silence
     let isWasted = isReady && now - lastReadyClaim >= Self.patience + turn
-    if let last = conflict?.last, now - last > Self.conflictTimeout { conflict = nil }
+    if conflict?.probes == Self.unansweredProbesMax { conflict = nil }
+    conflict?.probes += 1
     var mayAcquire = true
     if let since = conflict?.since {
       // An earlier check may have succeeded before the partition began.
