@@ -37,21 +37,18 @@ public struct APIClient: Sendable {
   /// The context names the server and the user's namespace.
   public var context: KubeconfigContext { route.context }
 
-  /// Returns the answer whatever its status is.
+  /// Returns the response, whatever its status is.
   public func send(
     _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
     let fields = route.fields(contentType: contentType, userAgent: userAgent)
     let request = HTTPClient.Request(method, path, fields: fields, body: body)
-    let outcome = await withCheckedContinuation { continuation in
-      loop.submit {
-        route.http.send(request, to: route.server, timeout: timeout) {
-          continuation.resume(returning: $0)
-        }
-      }
+    do throws(HTTPClientError) {
+      return try await route.http.send(request, to: route.server, timeout: timeout)
+    } catch {
+      throw route.failure(error)
     }
-    return try outcome.mapError(route.failure).get()
   }
 
   /// Returns nil if there is no such object.

@@ -120,10 +120,6 @@ struct ReadinessProbe: Sendable {
     }
     let request = HTTPClient.Request("GET", url.target)
     let server = HTTPClient.Server(Endpoint(host: url.host, port: port))
-    return try await withCheckedThrowingContinuation { continuation in
-      loop.submit {
-        http.send(request, to: server, timeout: Self.timeout) { continuation.resume(with: $0) }
-      }
-    }
+    return try await http.send(request, to: server, timeout: Self.timeout)
   }
 }

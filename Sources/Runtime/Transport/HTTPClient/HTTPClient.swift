@@ -105,12 +105,17 @@ public struct HTTPClient: Sendable {
     _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes(),
     timeout: Duration
   ) async throws(HTTPClientError) -> HTTPResponse {
+    try await response {
+      send(method, url, fields: fields, body: body, timeout: timeout, completion: $0)
+    }
+  }
+
+  /// Starts a request on the loop and waits for its response.
+  private func response(
+    _ start: @escaping @Sendable (@escaping (Outcome) -> Void) -> Void
+  ) async throws(HTTPClientError) -> HTTPResponse {
     try await withCheckedContinuation { (continuation: CheckedContinuation<Outcome, Never>) in
-      loop.submit {
-        send(method, url, fields: fields, body: body, timeout: timeout) {
-          continuation.resume(returning: $0)
-        }
-      }
+      loop.submit { start { continuation.resume(returning: $0) } }
     }.get()
   }
 
@@ -151,6 +156,13 @@ public struct HTTPClient: Sendable {
     }
     let index = state.idle.lastIndex { $0.connection.server == server && $0.connection.isUsable }
     attempt(over: index.map(removeIdle))
+  }
+
+  /// The async form. Cancelling the task does not cancel the request.
+  public func send(
+    _ request: Request, to server: Server, timeout: Duration
+  ) async throws(HTTPClientError) -> HTTPResponse {
+    try await response { send(request, to: server, timeout: timeout, completion: $0) }
   }
 
   private func connect(to server: Server) -> HTTPConnection {
