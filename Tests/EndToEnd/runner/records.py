@@ -15,7 +15,7 @@ RECORDED_SECONDS_MIN = 30
 
 def longest_first(jobs: list[Job]) -> list[Job]:
     recorded = json.loads(DURATIONS.read_text())
-    return sorted(jobs, key=lambda job: (-recorded.get(job.name, job.tests[0].slow_seconds), -len(job.tests)))
+    return sorted(jobs, key=lambda job: (-recorded.get(job.name, job.tests[0].slow_seconds), -sum(test.count for test in job.tests)))
 
 
 def save_durations(jobs: list[Job]) -> None:
