@@ -11,7 +11,7 @@ from execution import Job, interrupted
 CORES = len(os.sched_getaffinity(0))
 SAMPLE_SECONDS = 1.5
 # Clusters have deadlines, so they need some spare CPU time. Background jobs use it in the meantime.
-BUSY_SHARE_MAX = 0.8
+BUSY_SHARE_MAX = 0.9
 
 
 def next_job(pending: list[Job], running: list[Job], limit: int, has_spare_time: bool) -> Job | None:
