@@ -32,6 +32,8 @@ class AddOnCase(lab.Case):
         lab.until(lambda: self.get("kube-root-ca.crt", "configmaps"), "the root CA ConfigMap")
         lab.until(lambda: all(lab.ready(self.get(node, "nodes") or {}) for node in ("n1", "n2")),
                   "both nodes to be ready")
+        # The response waits for the history, which creates its first file in the background.
+        self.cluster.call("GET", "/apis/history.keelson.dev/v1/changes?limit=1")
         self.before = self.traces()
 
     def tearDown(self):
