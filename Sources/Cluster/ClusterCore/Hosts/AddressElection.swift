@@ -26,7 +26,7 @@ public struct AddressElection: Sendable {
   /// Three claims in a row may be lost.
   private static let silenceMax = Duration.milliseconds(900)
   /// An API server gets this long to start again before its host loses the address.
-  private static let patience = Duration.seconds(2)
+  private static let unreadyDelay = Duration.seconds(2)
 
   /// ARP probes begin after two missing claims, so their result is known before `silenceMax`.
   private static let probeDelay = Duration.milliseconds(400)
@@ -89,9 +89,9 @@ public struct AddressElection: Sendable {
     let hasProbed = needsARPProbe
     lastTick = now
     let turn = Self.interval * 2 * others.count { $0 < own }
-    let silence = Self.silenceMax + turn + (isReady ? .zero : Self.patience)
+    let silence = Self.silenceMax + turn + (isReady ? .zero : Self.unreadyDelay)
     let isVacant = hasProbed && now - lastClaim >= silence
-    let isWasted = isReady && now - lastReadyClaim >= Self.patience + turn
+    let isWasted = isReady && now - lastReadyClaim >= Self.unreadyDelay + turn
     if conflict?.probes == Self.unansweredProbesMax { conflict = nil }
     conflict?.probes += 1
     var mayAcquire = true
