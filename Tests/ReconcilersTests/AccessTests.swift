@@ -80,8 +80,43 @@ import Testing
           return rule.setting(["resources"], .array(others))
         }
       }
-      #expect(object["rules"]?.array ?? [] == rules, "\(name)")
+      let served = object["rules"]?.array ?? []
+      guard file == "clusterroles", let added = Self.addedSinceRecording[name] else {
+        #expect(served == rules, "\(name)")
+        continue
+      }
+      let (own, recorded) = (Self.permissions(in: served), Self.permissions(in: rules))
+      #expect(own.isSuperset(of: recorded), "\(name)")
+      #expect(Set(own.subtracting(recorded).map { $0[1] }) == added, "\(name)")
     }
+  }
+
+  /// The resources that the roles of Kubernetes 1.36 have gained.
+  static let addedSinceRecording: [String: Set<String>] = [
+    "system:aggregate-to-edit": ["events.k8s.io events"],
+    "system:aggregate-to-view": ["events.k8s.io events"],
+    "system:monitoring": [" nodes/metrics"],
+    "system:kube-scheduler": Set(
+      [
+        "deviceclasses", "resourceclaims", "resourceclaims/status", "resourceclaims/binding",
+        "resourceslices",
+      ]
+      .map { "resource.k8s.io " + $0 } + [" pods/finalizers"]),
+  ]
+
+  /// Returns each verb with each group and resource.
+  static func permissions(in rules: [JSONValue]) -> Set<[String]> {
+    var found: Set<[String]> = []
+    for rule in rules {
+      func texts(_ name: String) -> [String] { (rule[name]?.array ?? []).compactMap(\.string) }
+      let resources = texts("apiGroups").flatMap { group in
+        texts("resources").map { "\(group) \($0)" }
+      }
+      for verb in texts("verbs") {
+        found.formUnion((resources + texts("nonResourceURLs")).map { [verb, $0] })
+      }
+    }
+    return found
   }
 
   @Test func `are valid for whoever writes them`() throws {

@@ -33,9 +33,10 @@ let bootstrapPolicyText: StaticString = """
    impersonate core serviceaccounts
    write core pods,pods/attach,pods/exec,pods/portforward,pods/proxy
    create core pods/eviction
-   write core configmaps,events,persistentvolumeclaims,replicationcontrollers,\
+   write core configmaps,persistentvolumeclaims,replicationcontrollers,\
   replicationcontrollers/scale,secrets,serviceaccounts,services,services/proxy
    create core serviceaccounts/token
+   write core,events.k8s.io events
    write apps daemonsets,deployments,deployments/rollback,deployments/scale,replicasets,\
   replicasets/scale,statefulsets,statefulsets/scale
    write autoscaling horizontalpodautoscalers
@@ -49,9 +50,10 @@ let bootstrapPolicyText: StaticString = """
   role system:aggregate-to-view into=view
    read core configmaps,endpoints,persistentvolumeclaims,persistentvolumeclaims/status,pods,\
   replicationcontrollers,replicationcontrollers/scale,serviceaccounts,services,services/status
-   read core bindings,events,limitranges,namespaces/status,pods/log,pods/status,\
+   read core bindings,limitranges,namespaces/status,pods/log,pods/status,\
   replicationcontrollers/status,resourcequotas,resourcequotas/status
    read core namespaces
+   read core,events.k8s.io events
    read discovery.k8s.io endpointslices
    read apps controllerrevisions,daemonsets,daemonsets/status,deployments,deployments/scale,\
   deployments/status,replicasets,replicasets/scale,replicasets/status,statefulsets,\
@@ -323,6 +325,13 @@ let bootstrapPolicyText: StaticString = """
    read core namespaces
    read storage.k8s.io csidrivers
    read storage.k8s.io csistoragecapacities
+   read resource.k8s.io deviceclasses
+   read,patch,update resource.k8s.io resourceclaims
+   read,patch,update resource.k8s.io resourceclaims/status
+   update core pods/finalizers
+   read resource.k8s.io resourceslices
+   create,delete resource.k8s.io resourceclaims
+   patch,update resource.k8s.io resourceclaims/binding
   role system:kubelet-api-admin
    read core nodes
    proxy core nodes
@@ -330,6 +339,7 @@ let bootstrapPolicyText: StaticString = """
    * core nodes/configz,nodes/healthz,nodes/pods
   role system:monitoring
    get at /healthz,/healthz/*,/livez,/livez/*,/metrics,/metrics/slis,/readyz,/readyz/*
+   get core nodes/metrics
   role system:node
    create authentication.k8s.io tokenreviews
    create authorization.k8s.io localsubjectaccessreviews,subjectaccessreviews
