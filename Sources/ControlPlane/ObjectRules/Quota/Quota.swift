@@ -47,7 +47,7 @@ struct Quota {
 
   /// Only pods and claims are in any scope.
   private static func isWithin(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
-    if let name = className(for: scope, json, kind) { return !name.isEmpty }
+    if let names = classNames(for: scope, json, kind) { return !names.isEmpty }
     guard kind == .pod else { return false }
     let spec = json["spec"]
     let deadline = spec?["activeDeadlineSeconds"]?.int64
@@ -61,14 +61,21 @@ struct Quota {
     }
   }
 
-  /// The class name that a scope selects by, or nil if it has none for this kind.
-  private static func className(for scope: String, _ json: JSONObject, _ kind: Kind) -> String? {
+  /// Returns the class names that a scope selects by, or nil if it has none for this kind. A claim
+  /// counts for its requested class, its current one and the one that it is changing to.
+  private static func classNames(for scope: String, _ json: JSONObject, _ kind: Kind) -> [String]? {
+    let (spec, status) = (json["spec"], json["status"])
+    let names: [JSONValue?]
     switch scope {
-    case "PriorityClass" where kind == .pod: json["spec"]?["priorityClassName"]?.string ?? ""
+    case "PriorityClass" where kind == .pod: names = [spec?["priorityClassName"]]
     case "VolumeAttributesClass" where kind == .persistentVolumeClaim:
-      json["spec"]?["volumeAttributesClassName"]?.string ?? ""
-    default: nil
+      names = [
+        spec?["volumeAttributesClassName"], status?["currentVolumeAttributesClassName"],
+        status?["modifyVolumeStatus"]?["targetVolumeAttributesClassName"],
+      ]
+    default: return nil
     }
+    return names.compactMap { $0?.string }.filter { !$0.isEmpty }
   }
 
   private static func quality(of json: JSONObject) -> String {
@@ -93,13 +100,13 @@ struct Quota {
     by expression: JSONValue, _ json: JSONObject, _ kind: Kind
   ) -> Bool {
     let scope = expression["scopeName"]?.string ?? ""
-    guard let name = className(for: scope, json, kind) else { return isWithin(scope, json, kind) }
+    guard let names = classNames(for: scope, json, kind) else { return isWithin(scope, json, kind) }
     let values = (expression["values"]?.array ?? []).compactMap(\.string)
     switch expression["operator"]?.string {
-    case "In": return values.contains(name)
-    case "NotIn": return !values.contains(name)
-    case "Exists": return !name.isEmpty
-    case "DoesNotExist": return name.isEmpty
+    case "In": return (names.isEmpty ? [""] : names).contains(where: values.contains)
+    case "NotIn": return !(names.isEmpty ? [""] : names).allSatisfy(values.contains)
+    case "Exists": return !names.isEmpty
+    case "DoesNotExist": return names.isEmpty
     default: return false
     }
   }
