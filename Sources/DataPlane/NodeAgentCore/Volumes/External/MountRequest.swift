@@ -37,6 +37,12 @@ public struct MountRequest: Hashable, Sendable {
     let fields = spec["nfs"].ifPresent ?? spec["csi"]
     if spec["nfs"].isPresent {
       let server = try fields["server"].requiredText()
+      // mount.nfs would read a leading hyphen as an option.
+      let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-._:%[]".utf8
+      guard !server.hasPrefix(bytes: "-"), server.lowercased().utf8.allSatisfy(allowed.contains)
+      else {
+        throw .invalid(field: fields.path + ".server", expected: "a host name or an IP address")
+      }
       let host = IPv6Address(server) == nil ? server : "[\(server)]"
       source = .nfs("\(host):\(try fields["path"].requiredText())")
     } else if persistent == nil {
