@@ -5,6 +5,14 @@ import Testing
 @testable import MonitoringCore
 
 @Suite struct `An SMTP session` {
+  @Test func `sends to a recipient whose quoted name has a comma`() throws {
+    var mistakes: [JSONFieldError] = []
+    let email = try EmailMessage(
+      JSONField(["to": #""Lovelace, Ada" <ada@b>, e@f"#, "from": "c@d", "smarthost": "mail:25"]),
+      mistakes: &mistakes)
+    #expect(email.recipients == ["ada@b", "e@f"])
+  }
+
   @Test func `reveals nothing before TLS, whatever the server sends`() throws {
     var mistakes: [JSONFieldError] = []
     let email = try EmailMessage(

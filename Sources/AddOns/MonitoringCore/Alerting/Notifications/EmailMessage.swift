@@ -86,11 +86,7 @@ struct EmailMessage: Sendable {
   private static func mailboxes(_ field: JSONField) throws(JSONFieldError) -> [(
     address: String, field: String
   )] {
-    try field.text.split(byte: ",", omittingEmptySubsequences: false).map {
-      entry throws(JSONFieldError) in
-      let pieces = entry.utf8.split { "<>\"".utf8.contains($0) }.map {
-        String(String(decoding: $0, as: UTF8.self).trimmed)
-      }.filter { !$0.isEmpty }
+    try pieces(ofList: field.text).map { pieces throws(JSONFieldError) in
       guard let address = pieces.last, pieces.count <= 2, isWord(address),
         address.split(byte: "@").count == 2
       else {
@@ -98,6 +94,26 @@ struct EmailMessage: Sendable {
       }
       return (address, pieces.count == 2 ? "\(encodedWords(pieces[0])) <\(address)>" : address)
     }
+  }
+
+  /// Splits each entry of a list at its angle brackets. Within quotes, no character is a separator,
+  /// and a backslash escapes the next one (RFC 5322 section 3.2.4).
+  private static func pieces(ofList text: String) -> [[String]] {
+    var (entries, pieces, piece): ([[String]], [String], [UInt8]) = ([], [], [])
+    var (rest, isQuoted) = (Array((text + ",").utf8)[...], false)
+    while let byte = rest.popFirst() {
+      if byte == UInt8(ascii: "\"") {
+        isQuoted.toggle()
+      } else if isQuoted || !"<>,".utf8.contains(byte) {
+        piece.append(isQuoted && byte == UInt8(ascii: "\\") ? rest.popFirst() ?? byte : byte)
+      } else {
+        pieces.append(String(Bytes(exchange(&piece, with: [])).text.trimmed))
+        if byte == UInt8(ascii: ",") {
+          entries.append(exchange(&pieces, with: []).filter { !$0.isEmpty })
+        }
+      }
+    }
+    return isQuoted ? [[]] : entries
   }
 
   private static func isWord(_ text: String) -> Bool {
