@@ -17,6 +17,12 @@ func planLastStage(of text: String) throws -> StagePlan {
 }
 
 @Suite struct `A Dockerfile` {
+  @Test func `in UTF-16 is refused with its encoding as the cause`() {
+    let text = String(decoding: [0xFF, 0xFE] + "FROM a".utf8.flatMap { [$0, 0] }, as: UTF8.self)
+    let error = #expect(throws: (any Error).self) { try Dockerfile(text) }
+    #expect("\(error as Any)".contains("save it as UTF-8"))
+  }
+
   /// The examples are from the section "Environment replacement" of Docker's reference.
   @Test(arguments: [
     ("#f*b", "arbaz"), ("##f*b", "az"), ("%b*", "foobar"), ("%%b*", "foo"), ("/ba/fo", "fooforbaz"),

@@ -257,6 +257,11 @@ class Projects(ProjectCase):
         self.assertIn("no matching container", self.refusal("logs", "--no-color"))
         self.assertIn("not running", self.refusal("exec", "web", "sh"))
 
+    def test_a_file_from_another_editor_gets_the_cause(self):
+        self.write("compose.yaml", "services:\n  web:\n    image:\u00a0nginx\n    init: true\n")
+        self.assertRegex(self.refusal("config"), r"compose.yaml:3.*U\+00A0")
+        self.write("compose.yaml", "services: {web: {image: nginx}}")
+
     def test_kubectl_runs_the_manifests(self):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80], restart: always}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

@@ -15,6 +15,10 @@ public struct Dockerfile: Sendable {
   private static let stagesMax = 200
 
   public init(_ text: String) throws(Failure) {
+    // In UTF-16 and UTF-32, each ASCII character comes with a zero byte.
+    guard !text.utf8.prefix(16).contains(0) else {
+      throw Failure(line: 1, "the file is encoded as UTF-16 or UTF-32; save it as UTF-8")
+    }
     for instruction in try Instruction.all(in: text) {
       if instruction.verb == "FROM" { stages.append([]) }
       guard stages.count <= Self.stagesMax else {

@@ -28,6 +28,20 @@ extension ProjectLoader {
     return merged
   }
 
+  /// A no-break space looks like a space, and often causes an error only in the next line.
+  private static func finding(for error: YAMLError, in text: Bytes, file: String) -> Finding {
+    let lines = text.text.split(byte: "\n", omittingEmptySubsequences: false)
+    let place = [error.position.line, error.position.line - 1].first { number in
+      guard lines.indices.contains(number - 1) else { return false }
+      let line = ":" + lines[number - 1].replacing(bytes: " ", with: "")
+      return line.contains(bytes: ":\u{A0}") || line.hasPrefix(bytes: ":-\u{A0}")
+    }
+    guard let place else { return Finding(at: "\(file):\(error.position.line)", error.reason.text) }
+    return Finding(
+      at: "\(file):\(place)",
+      "unexpected character U+00A0 (no-break space); replace it with an ASCII space")
+  }
+
   mutating func parse(_ path: String, for field: Field? = nil) throws(Finding) -> Field {
     let (text, file) = (try bytes(ofRequired: path, for: field), shown(path))
     parsedCount += 1
@@ -40,7 +54,7 @@ extension ProjectLoader {
     do {
       documents = try YAMLDocument.documents(in: text, options: options).filter { !$0.value.isNull }
     } catch {
-      throw Finding(at: "\(file):\(error.position.line)", error.reason.text)
+      throw Self.finding(for: error, in: text, file: file)
     }
     guard let document = documents.first else { return Field([:], name: "top level") { _ in file } }
     if documents.count > 1 {
