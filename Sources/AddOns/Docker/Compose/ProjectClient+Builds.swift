@@ -72,7 +72,7 @@ extension ProjectClient {
         }
       }
       let image = try await client.buildImage(recipe, from: context, in: name) {
-        tell("\(service.name) | \($0)")
+        buildLog("\(service.name) | \($0)")
       }.image
       tell("\(service.name) built: \(image)")
       return image

@@ -14,13 +14,15 @@ public struct ProjectClient: Sendable {
   public var timeout = Duration.seconds(600)
   /// The seconds between SIGTERM and SIGKILL, in place of each service's `stop_grace_period`.
   public var graceSeconds: Int?
+  /// Receives the lines of a build's log. By default they go to `tell`.
+  public var buildLog: @Sendable (String) -> Void
   let tell: @Sendable (String) -> Void
 
   /// `tell` gets lines of progress and warnings.
   public init(_ client: APIClient, name: String, tell: @escaping @Sendable (String) -> Void) {
     self.client = client
     self.name = name
-    self.tell = tell
+    (self.tell, buildLog) = (tell, tell)
   }
 
   /// The same client without progress messages.

@@ -30,8 +30,10 @@ extension SwarmSession {
     try await delete(state().parts(of: service.spec))
   }
 
-  public func logs(of spec: ServiceSpec) -> ProjectLogs {
-    ProjectLogs(of: [spec.workload.name], by: access(spec.namespace), output: say)
+  public func logs(of spec: ServiceSpec, output: @escaping @Sendable (String) -> Void)
+    -> ProjectLogs
+  {
+    ProjectLogs(of: [spec.workload.name], by: access(spec.namespace), output: output)
   }
 
   /// Asks the server whether it would take the workload.

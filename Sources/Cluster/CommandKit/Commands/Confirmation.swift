@@ -8,7 +8,7 @@ public func confirm(_ operation: String, which effect: String, flag: String = "-
     throw CommandError(
       "confirmation required: \(operation) \(effect)", advice: "to continue, use \(flag)")
   }
-  write(Bytes("Warning: \(operation) \(effect).\nContinue? [y/N] "), to: .error)
+  write(escaped("Warning: \(operation) \(effect).\nContinue? [y/N] "), to: .error)
   guard ["y", "yes"].contains(readLine()?.lowercased()) else {
     throw CommandError("\(operation) was canceled; nothing was changed")
   }

@@ -4,7 +4,31 @@ import NodeAgent
 
 /// Prints to standard output without buffering. `Machine.exit` would drop the buffer of `print`.
 public func say(_ text: String, terminator: String = "\n") {
-  write(Bytes(text + terminator), to: .output)
+  write(escaped(text + terminator), to: .output)
+}
+
+/// Prints a line of a container's log unchanged, with its colors, as kubectl does.
+public func sayLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output) }
+
+/// Spells out the control characters other than newline and tab, so that text from objects cannot
+/// control the reader's terminal. JSON stays valid: it can contain only those from U+007F on.
+public func escaped(_ text: String) -> Bytes {
+  let bytes = Bytes(text)
+  func isControl(_ value: UInt32) -> Bool {
+    value < 0x20 && value != 0x0A && value != 0x09 || (0x7F...0x9F).contains(value)
+  }
+  guard bytes.firstOffset(where: { $0 == 0xC2 || $0 < 0x80 && isControl(UInt32($0)) }) != nil
+  else { return bytes }
+  var result = String.UnicodeScalarView()
+  for scalar in text.unicodeScalars {
+    guard isControl(scalar.value) else {
+      result.append(scalar)
+      continue
+    }
+    let digits = Hex.encode(Bytes([UInt8(scalar.value)]))
+    result += ((scalar.value < 0x20 ? "\\x" : "\\u00") + digits).unicodeScalars
+  }
+  return Bytes(String(result))
 }
 
 /// Writes bytes unchanged, and exits the program if that fails.
@@ -28,7 +52,7 @@ public func exit(afterLosingOutput error: Errno, quietly code: Int32) -> Never {
 /// Says on standard error what went wrong.
 public func complain(_ message: String) {
   // If nobody reads this, the exit code still reports the failure.
-  try? StandardStream.error.write(Bytes(message + "\n"))
+  try? StandardStream.error.write(escaped(message + "\n"))
 }
 
 /// The environment as a dictionary, for flags' defaults.

@@ -66,7 +66,7 @@ extension ComposeRun {
   }
 
   func logs(of services: [String], by access: ProjectClient) -> ProjectLogs {
-    var logs = ProjectLogs(of: services, by: access) { say($0) }
+    var logs = ProjectLogs(of: services, by: access, output: sayLogLine)
     logs.showsTimes = values.boolean("timestamps")
     if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
     return logs

@@ -125,6 +125,7 @@ struct ComposeRun: Sendable {
     var access = ProjectClient(
       try values.apiClient(loop: loop), name: ObjectName.label(name)
     ) { complain($0) }
+    access.buildLog = { try? StandardStream.error.write(Bytes($0 + "\n")) }
     if values.isGiven("timeout") {
       guard let seconds = UInt32(exactly: values.integer("timeout")) else {
         throw BadFlag("--timeout: expected a number of seconds")

@@ -76,7 +76,7 @@ private struct DemoRun: Sendable {
     }
     return Stage(for: demonstration, on: nodes, client: client) { line in
       // If the reader has exited, as with `| head`, the demo continues so that it cleans up.
-      try? StandardStream.output.write(Bytes(line + "\n"))
+      try? StandardStream.output.write(escaped(line + "\n"))
     }
   }
 

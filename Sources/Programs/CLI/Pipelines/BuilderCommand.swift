@@ -24,7 +24,8 @@ extension Command {
         (recipe.arguments, recipe.ignoresCache) = (
           try values.assignments("build-arg"), values.boolean("no-cache")
         )
-        let result = try ImageBuilder(recipe, directory: values.text("context")) { say($0) }.run()
+        let result = try ImageBuilder(recipe, directory: values.text("context")) { sayLogLine($0) }
+          .run()
         try Files.open("/dev/termination-log", .write).write(Bytes(result.message))
         return 0
       } catch {

@@ -56,7 +56,7 @@ struct DockerfileApp {
     let context = try context()
     try await values.enableBuilds(for: client, loop: loop)
     let result = try await client.buildImage(recipe, from: context, in: application.namespace) {
-      say("  build | \($0)")
+      sayLogLine("  build | \($0)")
     }
     let image = result.image
     steps.done("image", image)

@@ -80,7 +80,7 @@ struct Releases {
           let parts = job.split(byte: "/").map(String.init)
           let (home, name) = parts.count == 2 ? (parts[0], parts[1]) : (namespace, job)
           let address = ObjectAddress("batch/v1", "Job", namespace: home, name: name)
-          try await client.followStep(address) { say("  \(stage.name) | \($0)") }
+          try await client.followStep(address) { sayLogLine("  \(stage.name) | \($0)") }
         }
         guard let duration = stage.duration else { continue }
         sayOnce("\(stage.name): \(stage.phase.rawValue) after \(seconds(duration)) s")

@@ -21,7 +21,7 @@ extension Report {
   }
 
   private init(_ list: GoneList, text: String) {
-    self.init(text: Self.printable(text), json: list.json)
+    self.init(text: text, json: list.json)
     if list.isTruncated {
       notes.append("Showing only the newest \(list.pods.count); use --limit to show more.")
     }
