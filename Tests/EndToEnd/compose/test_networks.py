@@ -58,6 +58,31 @@ class Networks(ProjectCase):
         self.kubectl("label", "namespace", "shop", f"{label}-")
         self.assertIn(label, self.refusal("-p", "default", "up", "-d"))
 
+    def test_other_projects_reach_only_published_ports_and_shared_networks(self):
+        self.write("compose.yaml", """
+            services:
+              public: {image: nginx, ports: ["18091:80"]}
+              local: {image: nginx, ports: ["127.0.0.1:18090:80"]}
+              shared: {image: nginx, networks: [common]}
+            networks: {common: {external: true}}
+            """)
+        self.write("other.yaml", """
+            x-box: &box {image: busybox, init: true, command: sleep 600}
+            services: {stranger: *box, member: {<<: *box, networks: [common]}}
+            networks: {common: {external: true}}
+            """)
+        other = "-p", "other", "-f", "other.yaml"
+        self.addCleanup(self.compose, *other, "down")
+        for project in (), other:
+            self.compose(*project, "up", "-d")
+
+        def reaches(client, server):
+            command = "exec", "-T", client, "timeout", "2", "wget", "-qO-", f"{server}.shop"
+            return "nginx-ok" in self.compose(*other, *command, input="", check=False).stdout
+        lab.until(lambda: reaches("stranger", "public") and reaches("member", "shared"), "the allowed connections")
+        self.assertIn("nginx-ok", page("127.0.0.1:18090"))
+        self.assertEqual([reaches("stranger", server) for server in ("local", "shared")], [False, False])
+
     def test_a_subnet_cannot_hide_the_dns_server(self):
         self.write("compose.yaml", STATIC.replace("172.28.", "10.96.").replace("/29", "/24"))
         self.assertIn("contains the cluster address 10.96.0.10", self.refusal("up", "-d", "client"))

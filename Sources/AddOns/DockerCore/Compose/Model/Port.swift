@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// A port of a container, and where the host offers it.
@@ -38,6 +39,8 @@ public struct Port: Hashable, Sendable {
     transport = port["protocol"]?.string ?? "TCP"
     mode = nil
   }
+
+  var isOnLoopback: Bool { hostAddress.flatMap { IPAddress($0) }?.isLoopback == true }
 
   func collides(with other: Port) -> Bool {
     published == other.published && transport == other.transport

@@ -11,6 +11,10 @@ extension Project {
         all.append(
           ipam.warning("a subnet is used only for static addresses, which the host cannot reach"))
       }
+      if let external = network["external"], external.json != false {
+        all.append(
+          external.warning("the services of other projects resolve only as SERVICE.PROJECT"))
+      }
       guard let driver = network["driver"], driver.json != "bridge", driver.json != "overlay"
       else { continue }
       all.append(driver.warning("has no effect: all pods use the cluster network"))

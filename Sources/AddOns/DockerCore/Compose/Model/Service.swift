@@ -47,8 +47,10 @@ public struct Service: Sendable {
     let name: String
     /// An internal network has no way out.
     var isInternal = false
-    /// Other projects may be part of an external network, so it keeps nobody out.
+    /// Whether other projects can be members of the network.
     var isExternal = false
+    /// The name by which other projects know the network, if the file gives or implies one.
+    var sharedName: String?
   }
 
   public var name: String { field.name }
@@ -147,6 +149,8 @@ public struct Service: Sendable {
       var network = Network(name: entry.name)
       network.isInternal = try definition?["internal"]?.boolean() ?? false
       network.isExternal = try definition?["external"]?.boolean() ?? false
+      network.sharedName =
+        try definition?["name"]?.text() ?? (network.isExternal ? entry.name : nil)
       networks.append(network)
       aliases += try entry["aliases"]?.texts() ?? []
     }

@@ -94,11 +94,10 @@ extension Vocabulary {
     refused: ["link_local_ips": "use `ipv4_address` or `ipv6_address`"])
 
   private static let network = Vocabulary(
-    honoured: "name internal attachable driver ipam",
+    honoured: "name external internal attachable driver ipam",
     ignored: [
       "driver_opts enable_ipv4 enable_ipv6": oneNetwork,
       "labels": "networks cannot have labels",
-      "external": "use the hostname SERVICE.PROJECT for a service in another project",
     ])
 
   private static let volume = Vocabulary(honoured: "name external driver driver_opts labels")

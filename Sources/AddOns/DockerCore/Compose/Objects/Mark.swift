@@ -46,6 +46,14 @@ public enum Mark {
   /// This annotation of a pod is a digest of its secrets and configs.
   static let files = "compose.keelson.dev/files"
 
+  /// The label of the members of a network that several projects can use.
+  static func sharedNetwork(_ name: String) -> String {
+    let label = ObjectName.label(name)
+    // Docker distinguishes `a_b` from `a-b`.
+    let key = ObjectName.isAnnotationKey(name) && !name.contains("/") ? name : label
+    return "shared-network.compose.keelson.dev/" + key
+  }
+
   static func network(_ name: String) -> String {
     "network.compose.keelson.dev/\(ObjectName.label(name))"
   }

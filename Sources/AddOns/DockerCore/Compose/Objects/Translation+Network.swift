@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import KubeClientCore
 import Objects
@@ -54,19 +55,36 @@ extension Translation {
       labels: labels(of: service), ["spec": spec])
   }
 
-  /// Returns the policy that admits only pods of the service's networks, and anybody to its
-  /// published ports. A service on an external network has none.
-  public func policy(of service: Service) -> JSONValue? {
-    if service.networks.contains(where: \.isExternal) { return .none }
-    let peers = service.networks.map { network -> JSONValue in
-      ["podSelector": ["matchLabels": [Mark.network(network.name): ""]]]
+  /// Returns the peers that select the members of a network.
+  private func peers(in network: Service.Network) -> [JSONValue] {
+    func members(_ label: String, in namespaces: JSONValue = .null) -> JSONValue {
+      var peer = JSONObject([.init(name: "podSelector", value: ["matchLabels": [label: ""]])])
+      if !namespaces.isNull { peer["namespaceSelector"] = namespaces }
+      return .object(peer)
     }
-    let published = service.ports.map { port -> JSONValue in
+    let own = members(Mark.network(network.name))
+    guard network.isExternal, let name = network.sharedName else { return [own] }
+    // A network without a name of its own is called PROJECT_NETWORK.
+    let words = name.split(byte: "_")
+    let ofProjects = words.indices.dropFirst().map { index in
+      let project = ObjectName.label(words[..<index].joined(separator: "_"))
+      return members(
+        Mark.network(words[index...].joined(separator: "_")),
+        in: ["matchLabels": ["kubernetes.io/metadata.name": .string(project)]])
+    }
+    return [own, members(Mark.sharedNetwork(name), in: [:])] + ofProjects
+  }
+
+  /// Returns the policy that admits only pods of the service's networks, and anybody to its
+  /// published ports. No policy applies to the pod's own host, so a loopback port needs no rule.
+  public func policy(of service: Service) -> JSONValue {
+    let peers = service.networks.flatMap(peers)
+    let published = service.ports.filter { !$0.isOnLoopback }.map { port -> JSONValue in
       ["port": .whole(port.target), "protocol": .string(port.transport)]
     }
     var ingress: [JSONValue] = peers.isEmpty ? [] : [["from": .array(peers)]]
     if !published.isEmpty { ingress.append(["ports": .array(published)]) }
-    let isShutIn = service.networks.allSatisfy(\.isInternal)
+    let isShutIn = service.networks.allSatisfy { $0.isInternal && !$0.isExternal }
     let nameServer: JSONValue = [
       "namespaceSelector": ["matchLabels": ["kubernetes.io/metadata.name": "kube-system"]],
       "podSelector": ["matchLabels": ["k8s-app": "kube-dns"]],

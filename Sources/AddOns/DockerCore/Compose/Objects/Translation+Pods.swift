@@ -6,7 +6,10 @@ import Objects
 extension Translation {
   public func podTemplate(of service: Service) -> JSONValue {
     var labels = labels(of: service)
-    for network in service.networks { labels[Mark.network(network.name)] = "" }
+    for network in service.networks {
+      labels[Mark.network(network.name)] = ""
+      if let name = network.sharedName { labels[Mark.sharedNetwork(name)] = "" }
+    }
     var annotations = service.labels.merging(service.settings.annotations) { $1 }
     annotations.merge(service.namespaces.annotations(of: service.objectName)) { $1 }
     annotations.merge(service.addresses?.annotations ?? [:]) { $1 }

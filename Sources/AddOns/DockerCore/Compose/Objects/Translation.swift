@@ -36,7 +36,7 @@ public struct Translation: Sendable {
   /// These must be there before the first pod starts.
   public var supportingObjects: [JSONValue] {
     let network = project.services.flatMap {
-      nameServices(of: $0) + [portService(of: $0), policy(of: $0)].compactMap(\.self)
+      nameServices(of: $0) + [portService(of: $0)].compactMap(\.self) + [policy(of: $0)]
     }
     let taken = Set(network.map(\.name))
     return fileObjects + network

@@ -61,7 +61,7 @@ public struct ServicePlan: Sendable {
     let mesh = try RoutingMesh(state).services(
       for: service.ports.filter { !$0.isOfHost }, of: spec,
       labels: .dictionary(translation.labels(of: service)))
-    let objects = nameServices + mesh + [translation.policy(of: service)].compactMap(\.self)
+    let objects = nameServices + mesh + [translation.policy(of: service)]
     supportingObjects += objects.map(\.managed)
     for old in state.networkServices + state.supportingObjects {
       guard let address = ObjectAddress(of: old) else { continue }
