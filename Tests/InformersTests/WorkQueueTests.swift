@@ -19,6 +19,12 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.take() == nil)
   }
 
+  @Test func `a group with many keys delays each key of another group by one`() {
+    var queue = Queue(informers: 1) { String($0.prefix(1)) }
+    for name in ["a1", "a2", "a3", "a4", "b1", "b2"] { queue.add(name) }
+    #expect((0..<6).compactMap { _ in queue.take() } == ["a1", "b1", "a2", "b2", "a3", "a4"])
+  }
+
   @Test mutating func `a key is not planned twice at once, and once more however often added`() {
     var queue = Queue(informers: 1)
     queue.add("a")

@@ -18,7 +18,7 @@ public struct ControllerHost<Decisions: Controller> {
 
   public var decisions: Decisions
   public private(set) var cache = ObjectCache()
-  private var queue = WorkQueue<WorkKey>(informers: 0)
+  private var queue = WorkQueue<WorkKey>(informers: 0) { $0.namespace }
   private var schedule = PlanSchedule()
   private var openQueries: Set<APIQuery> = []
   private var random: PRNG

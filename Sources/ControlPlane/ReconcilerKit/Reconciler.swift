@@ -69,6 +69,11 @@ public enum WorkKey: Hashable, Sendable {
 
 extension WorkKey {
   public static func object(_ key: ObjectKey) -> WorkKey { .key(.object(key)) }
+
+  /// The namespace for which the work is done. It is empty for the cluster's own work.
+  public var namespace: String {
+    if case .key(.object(let key)) = self { key.namespace } else { "" }
+  }
 }
 
 /// What a decision may know beside the view.

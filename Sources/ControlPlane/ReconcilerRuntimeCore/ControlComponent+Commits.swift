@@ -32,8 +32,10 @@ extension ControlComponent {
   enum Bounds {
     static let operationsMax = 128
     static let requestBytesMax = 1_572_864
-    /// Plans in one step, so that renewals and answers are not kept waiting.
+    /// Limits the plans in one step, so that renewals and responses do not wait.
     static let plansPerStepMax = 64
+    /// A plan counts once more for this many writes. Rejected writes take time, but no commit slot.
+    static let writesPerPlan = 8
 
     /// Returns the pause after a plan that has looked at so many objects.
     ///
@@ -62,22 +64,22 @@ extension ControlComponent {
       for key in unsent { send(index, key) }
       hosted[index].unsent = unsent.filter { hosted[index][run: $0]?.steps.isEmpty == false }
     }
-    // In turn, so that no reconciler waits for all keys of another.
+    // The reconcilers take turns, and each round is completed, so that none waits for another.
     var isIdle = false
     while left > 0 && !isIdle {
       isIdle = true
-      for index in hosted.indices where left > 0 {
+      for index in hosted.indices {
         guard let key = hosted[index].takeKey(commitsMax: configuration.commitsMax) else {
           continue
         }
-        plan(index, key)
+        left -= 1 + plan(index, key) / Bounds.writesPerPlan
         isIdle = false
-        left -= 1
       }
     }
   }
 
-  private mutating func plan(_ index: Int, _ key: WorkKey) {
+  /// Plans a key, starts to send the plan, and returns its number of writes.
+  private mutating func plan(_ index: Int, _ key: WorkKey) -> Int {
     var context = PlanContext(now: now.wall, random: random.fork())
     context.manager = hosted[index].fieldManager
     if let recollection = hosted[index].recollections[key] {
@@ -107,6 +109,7 @@ extension ControlComponent {
     hosted[index][run: key] = run
     send(index, key)
     if hosted[index][run: key]?.steps.isEmpty == false { hosted[index].unsent.append(key) }
+    return plan.steps.count
   }
 
   private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> Plan

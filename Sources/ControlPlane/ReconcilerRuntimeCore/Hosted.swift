@@ -42,7 +42,7 @@ struct Hosted: Sendable {
     client = WriteOrigin.client(ofController: reconciler.name)
     self.informers = informers
     self.informerCount = informerCount
-    queue = WorkQueue(informers: informerCount)
+    queue = WorkQueue(informers: informerCount) { $0.namespace }
     candidacy = reconciler.electsLeader ? .waiting(until: nil) : nil
   }
 

@@ -1,6 +1,6 @@
 public import Base
 
-/// A FIFO queue of the keys that one reconciler has to process.
+/// The keys that one reconciler has to process. Groups of keys take turns, and each is FIFO.
 ///
 ///     idle --add--> queued --take--> planning --finish--> settling --informers--> idle
 ///                     ^                  (added meanwhile: queued again) |
@@ -67,7 +67,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// The retry backoff of each key.
   private let backoff: Backoff
   private var entries: [Key: Entry] = [:]
-  private var ready = Deque<Key>()
+  private let group: @Sendable (Key) -> String
+  private var ready = RoundRobinQueue<Key>()
   private var timers = Heap<Timer>()
   /// The ends of pauses. Each counts as one unmet need of its key.
   private var pauses = Heap<Timer>()
@@ -80,9 +81,10 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   /// The default backoff starts as that of client-go's workqueue does, but ends at 30 s.
   public init(
-    informers: Int, backoff: Backoff = Backoff(first: .milliseconds(5), longest: .seconds(30))
+    informers: Int, backoff: Backoff = Backoff(first: .milliseconds(5), longest: .seconds(30)),
+    group: @escaping @Sendable (Key) -> String = { _ in "" }
   ) {
-    self.backoff = backoff
+    (self.backoff, self.group) = (backoff, group)
     waiting = Array(repeating: Heap(), count: informers)
   }
 
@@ -99,7 +101,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     switch entry.place {
     case .idle:
       entry.place = .queued
-      ready.append(key)
+      ready.append(key, to: group(key))
       addCount += 1
     case .queued: return
     case .planning, .settling: entry.isAdded = true
@@ -233,7 +235,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Drops all keys, as after a loss of leadership. The counters keep their values.
   public mutating func removeAll() {
     entries = [:]
-    ready.removeAll()
+    ready = RoundRobinQueue()
     timers = Heap()
     pauses = Heap()
     waiting = Array(repeating: Heap(), count: waiting.count)
