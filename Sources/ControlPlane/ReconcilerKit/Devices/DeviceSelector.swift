@@ -78,8 +78,11 @@ public struct DeviceSelector: Sendable {
     }
   }
 
-  public func matches(_ device: Input) throws(Failure) -> Bool {
-    var budget = Self.costMax
+  /// Adds the cost of the evaluation to `cost`. The evaluation fails once it exceeds `limit`.
+  public func matches(_ device: Input, cost: inout Int, limit: Int) throws(Failure) -> Bool {
+    let allowed = min(Self.costMax, UInt64(clamping: limit))
+    var budget = allowed
+    defer { cost += Int(allowed - budget) }
     let result: Value
     do {
       result = try expression.evaluate(["device": device.value], budget: &budget)

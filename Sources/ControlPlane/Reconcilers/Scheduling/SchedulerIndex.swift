@@ -11,6 +11,7 @@ struct SchedulerIndex: ViewIndex {
   private var search = NodeSearch()
   private var changes = ClusterChanges()
   private var provisioning = ProvisioningBackoff()
+  private var deviceBackoff = DeviceBackoff()
   /// Where the last plan held room. A pod may have been parked for lack of just that.
   private var holds: [StoreKey: (resident: AssignedPod, node: String)] = [:]
   /// How often a pod was put through the filters.
@@ -50,7 +51,9 @@ struct SchedulerIndex: ViewIndex {
     // They are lent and not copied, so that the round changes them in place.
     swap(&round.snapshot, &snapshot)
     swap(&round.search, &search)
+    round.deviceBackoff = deviceBackoff
     take(turns, in: &round, view, into: &plan)
+    deviceBackoff = round.deviceBackoff
     view.beginProcessing(.everything)
     let held = round.holds
     round.undo(to: beginning)
@@ -102,6 +105,12 @@ struct SchedulerIndex: ViewIndex {
         unreserved.removeFirst()
       }
       var pods = [line.pods[turn.position]]
+      if let delay = round.deviceBackoff.delay(of: pods[0].meta.namespace, now: round.context.now),
+        line.pods.contains(where: { $0.pod?.resourceClaims.isEmpty == false })
+      {
+        plan.lookAgain = min(plan.lookAgain ?? delay, delay)
+        continue
+      }
       var refusal: SchedulingVerdict?
       var steps: [Step] = []
       attempts += 1

@@ -6,6 +6,7 @@ import ReconcilerKit
 struct SchedulingRound {
   var snapshot = ClusterSnapshot()
   var search = NodeSearch()
+  var deviceBackoff = DeviceBackoff()
   private(set) var holds: [Hold] = []
   /// The nominated pods whose turn is yet to come, and whose room is kept meanwhile.
   private var reservations: [StoreKey: Int] = [:]
@@ -94,10 +95,12 @@ struct SchedulingRound {
   private mutating func decide(_ pod: StoredObject, _ applicant: PodSignature) -> Placement {
     var filters = filters(applicant)
     var plugin = "VolumeBinding"
+    let budget = DeviceBudget()
+    defer { deviceBackoff.charge(budget.usedReserve, to: pod.meta.namespace, now: context.now) }
     do {
       filters.volumes = try volumes.filter(for: pod)
       plugin = "DynamicResources"
-      filters.devices = try devices.filter(for: pod)
+      filters.devices = try devices.filter(for: pod, budget: budget)
     } catch {
       return .nowhere(SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
     }

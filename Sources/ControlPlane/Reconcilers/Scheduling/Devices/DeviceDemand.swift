@@ -16,18 +16,19 @@ struct DeviceDemand {
   private let selectors: [DeviceSelector]
 
   /// Returns the alternatives of a request, the preferred one first.
-  static func options(for request: ResourceV1.DeviceRequest, in view: ClusterView)
-    throws(PlacementObstacle) -> [DeviceDemand]
-  {
-    if let exact = request.exactly { return [try Self(exact, named: request.name, in: view)] }
+  static func options(
+    for request: ResourceV1.DeviceRequest, in view: ClusterView, budget: DeviceBudget
+  ) throws(PlacementObstacle) -> [DeviceDemand] {
+    if let exact = request.exactly { return [try Self(exact, named: request.name, view, budget)] }
     return try request.firstAvailable.map { option throws(PlacementObstacle) in
-      try Self(.init(option.json), named: "\(request.name)/\(option.name)", in: view)
+      try Self(.init(option.json), named: "\(request.name)/\(option.name)", view, budget)
     }
   }
 
-  private init(_ request: ResourceV1.ExactDeviceRequest, named name: String, in view: ClusterView)
-    throws(PlacementObstacle)
-  {
+  private init(
+    _ request: ResourceV1.ExactDeviceRequest, named name: String, _ view: ClusterView,
+    _ budget: DeviceBudget
+  ) throws(PlacementObstacle) {
     guard let object = view[ObjectKey(.deviceClass, name: request.deviceClassName)] else {
       throw PlacementObstacle(
         message: "request \(name): deviceclass \"\(request.deviceClassName)\" not found")
@@ -37,11 +38,13 @@ struct DeviceDemand {
     count = request.allocationMode == "All" ? nil : Int(max(1, request.count))
     (hasAdminAccess, tolerations) = (request.adminAccess == true, request.tolerations)
     (classConfig, capacity) = (deviceClass.config, request.capacity?.requests ?? .empty)
+    let texts = (deviceClass.selectors + request.selectors).map { $0.cel?.expression ?? "" }
+    // Compiling a byte takes about as long as two units of cost.
+    guard budget.spend(texts.reduce(0) { $0 + 2 * $1.utf8.count }) else {
+      throw PlacementObstacle(message: DeviceBudget.message)
+    }
     do {
-      selectors = try (deviceClass.selectors + request.selectors).map {
-        selector throws(DeviceSelector.Failure) in
-        try DeviceSelector(selector.cel?.expression ?? "")
-      }
+      selectors = try texts.map { text throws(DeviceSelector.Failure) in try DeviceSelector(text) }
     } catch {
       throw PlacementObstacle(message: "request \(name): \(error.text)")
     }
@@ -52,8 +55,20 @@ struct DeviceDemand {
     names.isEmpty || names.contains { $0 == name || name.hasPrefix(bytes: $0 + "/") }
   }
 
-  func selects(_ device: OfferedDevice) throws(DeviceSelector.Failure) -> Bool {
-    for selector in selectors where try !selector.matches(device.input) { return false }
+  func selects(_ device: OfferedDevice, budget: DeviceBudget) throws(Refusal) -> Bool {
+    guard budget.spend(1 + capacity.entries.count) else { throw .overBudget }
+    for selector in selectors {
+      var cost = 1
+      let result = Result { () throws(DeviceSelector.Failure) in
+        try selector.matches(device.input, cost: &cost, limit: budget.remaining)
+      }
+      guard budget.spend(cost) else { throw .overBudget }
+      switch result {
+      case .success(let matches): if !matches { return false }
+      case .failure(let error):
+        throw .deviceSearch("a selector of the request \(name) failed: \(error.text)")
+      }
+    }
     return capacity.entries.allSatisfy { name, wanted in
       Quantity(json: device.view.capacity?[name]?["value"]).map { $0 >= wanted } ?? false
     }

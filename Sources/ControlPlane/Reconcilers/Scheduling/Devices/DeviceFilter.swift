@@ -10,11 +10,12 @@ final class DeviceFilter {
   private let requests: [DeviceSearch.Request]
   private let inventory: DeviceInventory
   private let usage: DeviceUsage
+  private let budget: DeviceBudget
   private var searches: [String: Result<DeviceSearch, Refusal>] = [:]
 
   init(
     _ claims: [ResourceClaim], allocations: [ResourceV1.AllocationResult?], usage: DeviceUsage,
-    inventory: DeviceInventory, view: ClusterView
+    inventory: DeviceInventory, view: ClusterView, budget: DeviceBudget
   ) throws(PlacementObstacle) {
     var requests: [DeviceSearch.Request] = []
     for (index, claim) in claims.enumerated() where allocations[index] == nil {
@@ -23,13 +24,13 @@ final class DeviceFilter {
           throw PlacementObstacle(
             message: "the pod's claims have more than \(DeviceSearch.podMax) requests")
         }
-        let options = try DeviceDemand.options(for: request, in: view)
+        let options = try DeviceDemand.options(for: request, in: view, budget: budget)
         requests.append(
           .init(claim: index, options: options, constraints: claim.devices.constraints))
       }
     }
     (self.claims, self.allocations, self.requests) = (claims, allocations, requests)
-    (self.inventory, self.usage) = (inventory, usage)
+    (self.inventory, self.usage, self.budget) = (inventory, usage, budget)
   }
 
   func refusal(by node: NodeState) -> Refusal? {
@@ -56,7 +57,8 @@ final class DeviceFilter {
       where !selector.nodeSelectorTerms.contains(where: { NodeTerm($0).matches(node.meta) }) {
         throw .claimElsewhere
       }
-      var search = DeviceSearch(for: requests, on: node.meta, in: inventory, after: usage)
+      var search = DeviceSearch(
+        for: requests, on: node.meta, in: inventory, after: usage, budget: budget)
       try search.run()
       return search
     }

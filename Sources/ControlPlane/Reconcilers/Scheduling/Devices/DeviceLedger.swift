@@ -20,7 +20,9 @@ struct DeviceLedger {
   }
 
   /// Returns nil for a pod without ResourceClaims.
-  func filter(for pod: StoredObject) throws(PlacementObstacle) -> DeviceFilter? {
+  func filter(for pod: StoredObject, budget: DeviceBudget = DeviceBudget())
+    throws(PlacementObstacle) -> DeviceFilter?
+  {
     guard let entries = pod.pod?.resourceClaims, !entries.isEmpty else { return nil }
     guard view.unreadableObjects(.resourceClaim).isEmpty else {
       throw PlacementObstacle(
@@ -32,7 +34,7 @@ struct DeviceLedger {
     }.filter { seen.insert($0.object.key).inserted }
     return try DeviceFilter(
       claims, allocations: claims.map { $0.allocation ?? written[$0.object.key] }, usage: usage,
-      inventory: inventory, view: view)
+      inventory: inventory, view: view, budget: budget)
   }
 
   /// Returns the guards for binding the pod; nil while a claim is not reserved for it.

@@ -1,6 +1,10 @@
 import Objects
 import ReconcilerKit
 
+extension Refusal {
+  static let overBudget = Refusal.deviceSearch(DeviceBudget.message)
+}
+
 /// The devices and counters that one plan has handed out so far.
 struct DeviceUsage {
   fileprivate var devices: Set<OfferedDevice.ID> = []
@@ -17,6 +21,7 @@ struct DeviceSearch {
   /// The devices that each demand selects, by the request's index and the demand's name.
   private var selected: [Int: [String: [OfferedDevice]]] = [:]
   private var stepsLeft = 100_000
+  private let budget: DeviceBudget
 
   /// A request of the claim with the index `claim`.
   struct Request {
@@ -38,10 +43,11 @@ struct DeviceSearch {
 
   init(
     for requests: [Request], on node: ObjectMeta, in inventory: DeviceInventory,
-    after usage: DeviceUsage
+    after usage: DeviceUsage, budget: DeviceBudget
   ) {
     (self.requests, self.usage, devices) = (requests, usage, inventory.devices(on: node))
-    freeCounters = inventory.freeCounters
+    (freeCounters, self.budget) = (inventory.freeCounters, budget)
+    budget.addNode(deviceCount: devices.count)
   }
 
   /// Fills `picks`, or throws the reason why the node cannot satisfy the requests.
@@ -53,6 +59,7 @@ struct DeviceSearch {
     guard index < requests.count else { return true }
     for demand in requests[index].options {
       let all = try selection(of: demand, at: index)
+      guard budget.spend(1 + all.count) else { throw .overBudget }
       let usable = all.filter { demand.tolerates($0) && (demand.hasAdminAccess || !$0.isAllocated) }
       guard !all.isEmpty else { continue }
       if try pick(demand.count ?? all.count, of: usable[...], for: demand, at: index) {
@@ -67,13 +74,7 @@ struct DeviceSearch {
   {
     if let known = selected[index]?[demand.name] { return known }
     var found: [OfferedDevice] = []
-    for device in devices {
-      do {
-        if try demand.selects(device) { found.append(device) }
-      } catch {
-        throw .deviceSearch("a selector of the request \(demand.name) failed: \(error.text)")
-      }
-    }
+    for device in devices where try demand.selects(device, budget: budget) { found.append(device) }
     selected[index, default: [:]][demand.name] = found
     return found
   }
@@ -87,6 +88,9 @@ struct DeviceSearch {
     let siblings = picks.filter { $0.claim == request.claim }
     guard count <= min(Self.devicesPerClaimMax - siblings.count, Self.podMax - picks.count) else {
       return false
+    }
+    guard budget.spend(candidates.count * (1 + request.constraints.count)) else {
+      throw .overBudget
     }
     var rest = candidates.filter {
       isFree($0, for: demand) && fits($0, demand, request, beside: siblings)

@@ -1,0 +1,60 @@
+import Base
+
+/// The work that the search for one pod's devices may take, in units of CEL cost.
+///
+/// Each node adds an allowance that ordinary claims do not exceed. All nodes share a reserve, whose
+/// use delays the namespace's next pods (`DeviceBackoff`).
+final class DeviceBudget {
+  private var allowance = 0
+  private(set) var usedReserve = 0
+
+  /// About half a second, and the cost limit of one selector in Kubernetes.
+  private static let reserve = 1_000_000
+  private static let allowancePerPod = 20_000
+  private static let allowancePerNode = 1000
+  private static let allowancePerDevice = 200
+
+  static let message = "the selectors and constraints of the claims are too expensive to evaluate"
+
+  init() { allowance = Self.allowancePerPod }
+
+  var remaining: Int { allowance + Self.reserve - usedReserve }
+
+  func addNode(deviceCount: Int) {
+    allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
+  }
+
+  /// Returns false if the cost exceeds what is left.
+  func spend(_ cost: Int) -> Bool {
+    let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
+    allowance -= cost - excess
+    usedReserve = min(Self.reserve, usedReserve + excess)
+    return isAffordable
+  }
+}
+
+/// Delays the pods with ResourceClaims of a namespace whose searches have used their reserves, so
+/// that they take about a tenth of the scheduler's time at most.
+struct DeviceBackoff {
+  /// For each namespace, the time in milliseconds until which its share is used.
+  private var usedUntil: [String: Int64] = [:]
+
+  private static let costPerMillisecond: Int64 = 200
+  private static let burstMilliseconds: Int64 = 1000
+  /// A longer delay means that the clock was set back.
+  private static let delayMillisecondsMax: Int64 = 600_000
+
+  mutating func charge(_ cost: Int, to namespace: String, now: WallTime) {
+    guard cost > 0 else { return }
+    usedUntil = usedUntil.filter {
+      (1...Self.delayMillisecondsMax).contains($0.value - now.milliseconds)
+    }
+    usedUntil[namespace, default: now.milliseconds] += Int64(cost) / Self.costPerMillisecond
+  }
+
+  func delay(of namespace: String, now: WallTime) -> Duration? {
+    let left = (usedUntil[namespace] ?? 0) - now.milliseconds
+    guard left > Self.burstMilliseconds, left <= Self.delayMillisecondsMax else { return nil }
+    return .milliseconds(left - Self.burstMilliseconds)
+  }
+}
