@@ -97,13 +97,14 @@ final class ClusterWatch {
     guard let onDiscovery else { return }
     onDiscovery(discovery)
     follow(discovery.wantedPaths)
-    tell(discovery.problems.filter { !toldProblems.contains($0) })
+    report(discovery.problems.filter { !toldProblems.contains($0) })
     toldProblems = Set(discovery.problems)
     isDiscovering = false
     discoverSoon()
   }
 
-  private func tell(_ problems: [DiscoveryProblem]) {
+  /// Logs the problems, and records them as Events.
+  func report(_ problems: [DiscoveryProblem]) {
     guard !problems.isEmpty else { return }
     for problem in problems { logger.warn(problem.message, ["object": problem.object]) }
     // The task needs no owner, since its first failure or timeout ends it.

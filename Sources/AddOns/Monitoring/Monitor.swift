@@ -49,6 +49,7 @@ public final class Monitor {
       pool.scrape(fixed + [state] + discovery.targets)
       port.nodeAddresses = discovery.nodeAddresses
     }
+    pool.onProblem = { [weak cluster] in cluster?.report([$0]) }
     self.cluster = cluster
     ruler = try RulerHost(
       folder: settings.folder, externalURL: externalURL, storage: storage, client: client,

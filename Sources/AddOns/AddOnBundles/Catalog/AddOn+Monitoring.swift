@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 4, summary: "Prometheus-compatible metrics and alerts",
+    name: "monitoring", version: 5, summary: "Prometheus-compatible metrics and alerts",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",

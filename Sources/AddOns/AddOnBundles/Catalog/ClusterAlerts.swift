@@ -2,7 +2,8 @@ import JSON
 import KubeClientCore
 
 /// The built-in alerts of the add-on `monitoring`. Those about the store, the hosts and the nodes
-/// fire for the findings of `keelson status`.
+/// fire for the findings of `keelson status`. They select a job, because any pod can export a
+/// series of the same name.
 enum ClusterAlerts {
   static func object(in namespace: String) -> JSONValue {
     ObjectAddress(
@@ -17,19 +18,21 @@ enum ClusterAlerts {
       summary: "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped."),
     alert(
       "StoreHasNoLeader",
-      either("etcd_server_has_leader == 0", orFinding: "NoQuorum|MemberIsolated"), for: "1m",
+      either(
+        #"etcd_server_has_leader{job="kube-etcd"} == 0"#, orFinding: "NoQuorum|MemberIsolated"),
+      for: "1m",
       severity: "critical",
       summary: "The store has no leader, as seen by {{ $labels.instance }}. Run: keelson status"),
     alert(
       "StoreAlmostFull",
       either(
-        "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes >= 0.8",
+        #"etcd_mvcc_db_total_size_in_bytes{job="kube-etcd"} / etcd_server_quota_backend_bytes >= 0.8"#,
         orFinding: "StoreAlmostFull"), for: "5m", severity: "critical",
       summary: "The store is almost full, as seen by {{ $labels.instance }}. Run: keelson status"),
     alert(
       "ClusterProblem",
       #"""
-      keelson_status_finding{
+      keelson_status_finding{job="keelson-status",
         severity!="info", cause="", id!~"NoQuorum|MemberIsolated|StoreAlmostFull|NodeNotReady"}
       """#,
       for: "2m", severity: "{{ $labels.severity }}",
@@ -37,15 +40,16 @@ enum ClusterAlerts {
     alert(
       "APIServerErrors",
       """
-      sum(rate(apiserver_request_total{code=~"5.."}[5m]))
-        / sum(rate(apiserver_request_total[5m])) > 0.05
+      sum(rate(apiserver_request_total{job="apiserver",code=~"5.."}[5m]))
+        / sum(rate(apiserver_request_total{job="apiserver"}[5m])) > 0.05
       """,
       for: "10m", summary: "{{ $value | humanizePercentage }} of API server requests are failing."),
     alert(
       "NodeNotReady",
       #"""
-      kube_node_status_condition{condition="Ready",status="true"} == 0 or on (node) max by (node) (
-        label_replace(keelson_status_finding{id="NodeNotReady"}, "node", "$1", "subject", "(.*)"))
+      kube_node_status_condition{job="kube-state-metrics",condition="Ready",status="true"} == 0
+        or on (node) max by (node) (label_replace(
+          keelson_status_finding{job="keelson-status",id="NodeNotReady"}, "node", "$1", "subject", "(.*)"))
       """#,
       for: "5m", summary: "Node {{ $labels.node }} is not ready."),
     alert(
@@ -61,14 +65,14 @@ enum ClusterAlerts {
       "kubelet_volume_stats_used_bytes / kubelet_volume_stats_capacity_bytes > 0.9", for: "5m",
       summary: "{{ $labels.persistentvolumeclaim }} is {{ $value | humanizePercentage }} full."),
     alert(
-      "MonitorCannotWrite", "keelson_monitor_disk_failing == 1", for: "1m",
+      "MonitorCannotWrite", #"keelson_monitor_disk_failing{job="prometheus"} == 1"#, for: "1m",
       summary: "New metric samples cannot be written to disk. See: keelson help monitoring"),
   ]
 
   /// Prefers the members' own series, whose `instance` and `job` labels users route by. The finding
   /// covers members that cannot be scraped.
   private static func either(_ members: String, orFinding ids: String) -> JSONValue {
-    .string(#"\#(members) or on () keelson_status_finding{id=~"\#(ids)"}"#)
+    .string(#"\#(members) or on () keelson_status_finding{job="keelson-status",id=~"\#(ids)"}"#)
   }
 
   private static func alert(

@@ -7,6 +7,8 @@ import MonitoringCore
 /// Scrapes each target at its times. A target has one scrape under way at most.
 final class ScrapePool {
   let fetcher: MetricsFetcher
+  /// Called when a target begins to fail for a reason that its owner must be told.
+  var onProblem: (DiscoveryProblem) -> Void = { _ in }
   private var running: [ScrapeTarget.Identity: Running] = [:]
   private let figures: ScrapeMetrics
   private let storage: StorageHost
@@ -90,6 +92,14 @@ final class ScrapePool {
     case (nil, let failure?): logger.warn("target is down", ["target": source, "reason": failure])
     case (_?, nil): logger.info("target is up", ["target": source])
     default: break
+    }
+    if let failure = report.failure, failure != last?.failure,
+      let problem = target.scraper.target.problem(for: failure)
+    {
+      onProblem(problem)
+    }
+    for namespace in report.fullNamespaces.subtracting(last?.fullNamespaces ?? []).sorted() {
+      onProblem(.tooManySeries(in: namespace))
     }
     if report.refusedCount > 0, last?.refusedCount ?? 0 == 0 {
       logger.warn(

@@ -8,6 +8,16 @@ import PromQL
 struct AnnotatedObject {
   let object: ClusterObject
   let role: Role
+  /// Whether the object's series may name another namespace and job, as those of an exporter do.
+  let isTrusted: Bool
+
+  /// The label of a namespace whose annotated objects are trusted.
+  private static let trustLabel = "keelson.dev/honor-metric-labels"
+
+  static func trustedNamespaces(in objects: ClusterObjects) -> Set<String> {
+    Set(objects[.namespaces].filter { $0.labels[trustLabel] == "true" }.map(\.name))
+      .union(["kube-system"])
+  }
 
   private static let prefix = "prometheus.io/"
 
@@ -44,6 +54,7 @@ struct AnnotatedObject {
       pool: job, settings: ScrapeSettings(interval: interval ?? usual), scheme: self["scheme"],
       path: self["path"])
     template.settings.honorsLabels = true
+    template.settings.enforcedLabels = isTrusted ? [] : ["job", "namespace"]
     let start = Self.prefix + "param_"
     for (name, value) in object.annotations where name.hasPrefix(start) {
       template.parameters[String(name.dropFirst(start.count))] = [value]

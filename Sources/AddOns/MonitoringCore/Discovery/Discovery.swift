@@ -10,6 +10,9 @@ public struct Discovery: Sendable {
   /// The nodes have these addresses.
   public let nodeAddresses: Set<IPAddress>
 
+  /// The number of targets that the objects of each namespace have asked for.
+  private var counts: [String: Int] = [:]
+
   static let targetsMax = 10_000
 
   /// Targets that name no interval get `interval`.
@@ -23,9 +26,11 @@ public struct Discovery: Sendable {
         $0.target(on: node, every: interval)
       }
     }
+    let trusted = AnnotatedObject.trustedNamespaces(in: objects)
     for role in [Role.pod, .service] {
       for object in candidates.objects(role) where AnnotatedObject.asksForScrapes(object) {
-        let annotated = AnnotatedObject(object: object, role: role)
+        let annotated = AnnotatedObject(
+          object: object, role: role, isTrusted: trusted.contains(object.namespace))
         add(for: .init(object, kind: role.kind)) { () throws(Objection) in
           try annotated.targets(among: candidates, interval: interval)
         }
@@ -61,12 +66,17 @@ public struct Discovery: Sendable {
     for subject: DiscoveryProblem.Subject, _ find: () throws(Objection) -> [ScrapeTarget]
   ) {
     do throws(Objection) {
-      let found = try find()
-      guard targets.count + found.count <= Self.targetsMax else {
+      var found = try find()
+      let used = counts[subject.namespace, default: 0] + found.count
+      guard
+        SeriesShares.isWithinShare(used: used, free: Self.targetsMax - targets.count - found.count)
+      else {
         throw Objection(
-          "this object's targets would exceed the cluster's limit of "
+          "this object's targets would exceed its namespace's share of the cluster's limit of "
             + "\(Self.targetsMax) scrape targets")
       }
+      for index in found.indices { found[index].origin = subject }
+      counts[subject.namespace] = used
       targets += found
     } catch {
       problems.append(DiscoveryProblem(subject: subject, message: "not scraped: " + error.message))

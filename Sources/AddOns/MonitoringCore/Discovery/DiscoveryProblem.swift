@@ -5,8 +5,9 @@ public import JSON
 public struct DiscoveryProblem: Hashable, Sendable {
   let subject: Subject
   public let message: String
+  var reason = "InvalidConfiguration"
 
-  struct Subject: Hashable {
+  struct Subject: Hashable, Sendable {
     let kind: String
     let namespace: String
     let name: String
@@ -16,6 +17,18 @@ public struct DiscoveryProblem: Hashable, Sendable {
       self.kind = kind
       (namespace, name, uid) = (object.namespace, object.name, object.json.text("metadata", "uid"))
     }
+
+    init(namespace: String) {
+      (kind, self.namespace, name, uid) = ("Namespace", namespace, namespace, "")
+    }
+  }
+
+  /// Returns the problem of a namespace that has no room for the series about its objects.
+  public static func tooManySeries(in namespace: String) -> DiscoveryProblem {
+    DiscoveryProblem(
+      subject: Subject(namespace: namespace),
+      message: "this namespace has reached its share of the monitor's max-series limit; new "
+        + "series about its objects are dropped", reason: "TooManySeries")
   }
 
   /// This names the object for people, such as `PodMonitor default/web`.
@@ -33,7 +46,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
     ]
     return [
       "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": "monitor-"],
-      "involvedObject": involved, "type": "Warning", "reason": "InvalidConfiguration",
+      "involvedObject": involved, "type": "Warning", "reason": .string(reason),
       "message": .string(message), "source": ["component": "monitor"], "count": 1,
       "firstTimestamp": .string(now.rfc3339), "lastTimestamp": .string(now.rfc3339),
     ]

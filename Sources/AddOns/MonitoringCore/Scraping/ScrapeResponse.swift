@@ -49,8 +49,8 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
     case .tooManySamples(let limit):
       "sample limit exceeded: the target returned more than \(limit) samples"
     case .tooManySeries(let limit):
-      "reached the max-series limit (\(limit) series, or \(limit) KiB of labels in total); "
-        + "new series are dropped"
+      "reached the max-series limit (\(limit) series, or \(limit) KiB of labels in total), "
+        + "or this namespace's share of it; new series are dropped"
     }
   }
 }

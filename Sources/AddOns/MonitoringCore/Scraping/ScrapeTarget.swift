@@ -10,6 +10,8 @@ public struct ScrapeTarget: Equatable, Sendable {
   /// Every series of the target gets these, among them `job` and `instance`.
   public let labels: Labels
   public let settings: ScrapeSettings
+  /// The object that has asked for the target. Nil for the cluster's own targets.
+  var origin: DiscoveryProblem.Subject?
 
   public enum Source: Hashable, Sendable, CustomStringConvertible {
     case url(URL)
@@ -52,13 +54,27 @@ public struct ScrapeTarget: Equatable, Sendable {
 
   public var identity: Identity { Identity(source: source, labels: labels) }
 
+  /// Returns the namespace for which a series counts. A team could otherwise use up the cluster's
+  /// share by creating many objects, for which the cluster's own targets have series.
+  func owner(of series: Labels) -> String {
+    origin?.namespace
+      ?? (series["namespace"] == "kube-system" ? SeriesShares.cluster : series["namespace"])
+  }
+
+  /// Returns the problem to report on the target's object if its series do not fit.
+  public func problem(for failure: ScrapeFailure) -> DiscoveryProblem? {
+    guard case .tooManySeries = failure, let origin else { return nil }
+    return DiscoveryProblem(subject: origin, message: "\(failure)", reason: "TooManySeries")
+  }
+
   /// Returns the labels under which an exposed series is stored, or nil if it is dropped.
   func storedLabels(for exposed: Labels) throws(SyntaxProblem) -> Labels? {
     var merged = exposed
     for pair in labels.pairs {
       let own = exposed[pair.name]
       if !own.isEmpty {
-        if settings.honorsLabels { continue }
+        let isEnforced = settings.enforcedLabels.contains(pair.name) && own != pair.value
+        if settings.honorsLabels, !isEnforced { continue }
         var name = "exported_" + pair.name
         while !merged[name].isEmpty || !labels[name].isEmpty { name = "exported_" + name }
         merged[name] = own
@@ -80,6 +96,8 @@ public struct ScrapeSettings: Equatable, Sendable {
   public var timeout = Duration.seconds(10)
   /// A page's own labels win over the target's. Otherwise they get the prefix `exported_`.
   public var honorsLabels = false
+  /// The labels for which the target's value wins even with `honorsLabels`.
+  var enforcedLabels: [String] = []
   public var honorsTimestamps = true
   /// A scrape fails if more samples than this are left after relabeling.
   public var samplesMax = ScrapeSettings.linesMax

@@ -21,6 +21,8 @@ public struct Scraper: Sendable {
     public fileprivate(set) var outOfOrderCount = 0
     /// This many samples were more than an hour old, or ten minutes ahead.
     public fileprivate(set) var outOfBoundsCount = 0
+    /// The namespaces for whose series on one of the cluster's own targets there was no room.
+    public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
     fileprivate var keptCount = 0
     fileprivate var addedCount = 0
@@ -141,6 +143,9 @@ public struct Scraper: Sendable {
       switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
       case .stored, nil: break
       case .outOfOrder: report.outOfOrderCount += 1
+      case .tooManySeries
+      where target.origin == nil && cache.owner(at: reading.place) != SeriesShares.cluster:
+        report.fullNamespaces.insert(cache.owner(at: reading.place))
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }

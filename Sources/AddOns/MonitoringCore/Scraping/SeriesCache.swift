@@ -46,11 +46,15 @@ struct SeriesCache {
   /// The text is a copy, since a slice would keep its whole page in memory.
   private mutating func add(_ text: [UInt8], of target: ScrapeTarget) throws(SyntaxProblem) -> Int {
     let exposed = try SeriesText.labels(in: text[...])
-    let series = try target.storedLabels(for: exposed).map { SeriesHandle($0) }
+    let series = try target.storedLabels(for: exposed).map {
+      SeriesHandle($0, namespace: target.owner(of: $0))
+    }
     places[Bytes(text)] = count
     entries.append(Entry(text: Bytes(text), series: series, successor: count + 1))
     return count - 1
   }
+
+  func owner(at place: Int) -> String { entries[place].series?.namespace ?? SeriesShares.cluster }
 
   /// As in Prometheus, a series whose samples bring their own time gets no stale marker.
   mutating func append(

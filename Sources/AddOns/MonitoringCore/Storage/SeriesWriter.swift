@@ -3,13 +3,15 @@ public import PromQL
 /// A series' labels, and where the storage last had them. Keeping it spares a look-up per sample.
 public struct SeriesHandle: Sendable {
   public let labels: Labels
+  let namespace: String
   fileprivate let ignoresLimit: Bool
   fileprivate var head = -1
   fileprivate var row = 0
 
-  /// A series that ignores the limit is taken even by a head that is full.
-  public init(_ labels: Labels, ignoresLimit: Bool = false) {
-    self.labels = labels
+  /// The series counts for `namespace`, or for the cluster if that is empty. One that ignores the
+  /// limit is taken even by a head that is full.
+  public init(_ labels: Labels, namespace: String = "", ignoresLimit: Bool = false) {
+    (self.labels, self.namespace) = (labels, namespace)
     self.ignoresLimit = ignoresLimit
   }
 }
@@ -19,7 +21,8 @@ public struct SeriesWriter: Sendable {
   private(set) var head: Head
   private var batch = LogBatch()
   private var rows: [Labels: Int] = [:]
-  private var labelBytes = 0
+  private var shares: SeriesShares
+  private var hasRefused = false
   /// A head takes no more series than this.
   public let seriesMax: Int
   /// This many samples were stored since the process began.
@@ -36,13 +39,16 @@ public struct SeriesWriter: Sendable {
   init(headNumber: Int, seriesMax: Int) {
     head = Head(number: headNumber)
     self.seriesMax = seriesMax
+    let (capacity, overflow) = seriesMax.multipliedReportingOverflow(
+      by: 4 * StorageLimits.labelBytesPerSeries)
+    shares = SeriesShares(capacity: (overflow ? .max : capacity) / 4)
   }
 
   /// The present head has this many series.
   public var seriesCount: Int { head.count }
 
-  /// Tells whether the head refuses further series. Very long labels fill it early.
-  var isFull: Bool { max(head.count, labelBytes / StorageLimits.labelBytesPerSeries) >= seriesMax }
+  /// Whether the head has reached its limit, or has refused a series.
+  var isFull: Bool { hasRefused || head.count >= seriesMax }
 
   @discardableResult
   public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> Outcome {
@@ -57,9 +63,12 @@ public struct SeriesWriter: Sendable {
   }
 
   private mutating func add(_ series: SeriesHandle) -> Int? {
-    guard !isFull || series.ignoresLimit else { return nil }
+    let size = max(series.labels.byteCount, StorageLimits.labelBytesPerSeries)
+    guard series.ignoresLimit || shares.take(size, for: series.namespace) else {
+      hasRefused = true
+      return nil
+    }
     let row = head.add(series.labels)
-    labelBytes += series.labels.byteCount
     rows[series.labels] = row
     batch.newSeries.append(series.labels)
     return row
@@ -75,7 +84,7 @@ public struct SeriesWriter: Sendable {
   /// Begins the next head, and returns the present one.
   mutating func takeHead() -> Head {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
-    labelBytes = 0
+    (shares, hasRefused) = (shares.next, false)
     defer { (head, rows, batch) = (Head(number: head.number + 1), [:], LogBatch()) }
     return head
   }

@@ -1,0 +1,46 @@
+/// Divides the capacity of a head between namespaces and the cluster's own jobs.
+///
+/// The cluster can use all that is free. A namespace can grow to four times what it leaves free, so
+/// that there is always room for others. What an owner had in the previous head is kept for it, up
+/// to an equal share for a namespace, so the order of the first scrapes does not matter.
+struct SeriesShares {
+  private let capacity: Int
+  private var used: [String: Int] = [:]
+  private var reserved: [String: Int] = [:]
+  /// The sum of what each owner uses or has reserved, whichever is more.
+  private var committed = 0
+
+  /// The owner of the series that no namespace has asked for.
+  static let cluster = ""
+
+  init(capacity: Int) {
+    self.capacity = capacity
+  }
+
+  /// Returns whether a namespace may have `used`, if `free` is left for the others.
+  static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
+
+  /// Returns false if the owner has no room for a series of this size.
+  mutating func take(_ size: Int, for owner: String) -> Bool {
+    let (own, kept) = (used[owner] ?? 0, reserved[owner] ?? 0)
+    let free = capacity - committed
+    guard
+      own < kept
+        || free > 0 && (owner == Self.cluster || Self.isWithinShare(used: own, free: free))
+    else { return false }
+    used[owner] = own + size
+    committed += max(own + size, kept) - max(own, kept)
+    return true
+  }
+
+  /// The shares at the start of the next head.
+  var next: SeriesShares {
+    var next = SeriesShares(capacity: capacity)
+    let ofCluster = min(used[Self.cluster] ?? 0, capacity)
+    let equalShare = (capacity - ofCluster) / max(2, used.count)
+    next.reserved = used.mapValues { min($0, equalShare) }
+    next.reserved[Self.cluster] = ofCluster
+    next.committed = next.reserved.values.reduce(0, +)
+    return next
+  }
+}

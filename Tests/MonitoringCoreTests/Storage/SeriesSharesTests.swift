@@ -1,0 +1,27 @@
+import Testing
+
+@testable import MonitoringCore
+
+@Suite struct `The shares of the series limit` {
+  func fill(_ shares: inout SeriesShares, for owner: String, upTo limit: Int = .max) -> Int {
+    var count = 0
+    while count < limit, shares.take(1, for: owner) { count += 1 }
+    return count
+  }
+
+  @Test func `let one namespace use most of an idle monitor, and leave room for others`() {
+    var shares = SeriesShares(capacity: 10_000)
+    let counts = ["a", "b", SeriesShares.cluster].map { fill(&shares, for: $0) }
+    #expect(counts[0] >= 8000 && counts[1] >= 1500 && counts[2] > 0)
+    #expect(counts.reduce(0, +) == 10_000)
+  }
+
+  @Test func `keep what the others had, whichever target is scraped first`() {
+    var shares = SeriesShares(capacity: 10_000)
+    _ = (fill(&shares, for: SeriesShares.cluster, upTo: 3000), fill(&shares, for: "b", upTo: 2000))
+    shares = shares.next
+    for owner in ["a1", "a2", "a3", "a4", "a5", "a6"] { _ = fill(&shares, for: owner) }
+    #expect(fill(&shares, for: SeriesShares.cluster) >= 3000)
+    #expect(fill(&shares, for: "b") >= 2000)
+  }
+}
