@@ -32,6 +32,24 @@ import Testing
     }
   }
 
+  @Test func `an earlier release sees the gaps of all namespaces, and this one those of each`()
+    throws
+  {
+    func gap(_ cause: HistoryGap.Cause, _ after: Int64, _ through: Int64) -> HistoryGap {
+      HistoryGap(
+        cause: cause, after: after, through: through, start: WallTime(milliseconds: after),
+        end: WallTime(milliseconds: through))
+    }
+    let common = [gap(.expired, 0, 10), gap(.missed, 20, 30), gap(.missed, 60, 70)]
+    var written = HistoryManifest(keyName: "ab")
+    written.setGaps(
+      common: common, horizons: ["a": gap(.expired, 0, 50), "old": gap(.expired, 0, 5)])
+    let manifest = try #require(HistoryManifest.decoded(written.encoded))
+    #expect(manifest.gaps == [gap(.expired, 0, 50), gap(.missed, 60, 70)])
+    #expect(manifest.gaps(in: "a") == manifest.gaps)
+    #expect(manifest.gaps(in: "b") == common && manifest.gaps(in: "old") == common)
+  }
+
   @Test func `a manifest of format 1 is read, and any damage is detected`() {
     let line =
       #"{"format":"keelson.history/1","key":"ab","revision":9,"time":5,"gaps":[],"segments":[[3,20]]}"#

@@ -55,3 +55,10 @@ struct HistoryGap: Hashable, Sendable {
     return gaps?.count == json?.array?.count ? gaps : nil
   }
 }
+
+extension [HistoryGap] {
+  /// Returns the gaps of a history that begins with `horizon`.
+  func starting(with horizon: HistoryGap) -> [HistoryGap] {
+    [horizon] + filter { $0.through > horizon.through }
+  }
+}

@@ -1,32 +1,68 @@
 import Base
+import Objects
 
 /// Removes old and purged versions.
 extension HistoryLog {
-  /// Removes the changes up to a time, and later ones until at most `bytesMax` are left. The last
-  /// version of an object is kept at any age.
+  /// Removes the changes up to a time. If more than `bytesMax` are left, it also removes the oldest
+  /// changes of the namespaces that use the most. The last version of an object is always kept.
   mutating func expire(through time: WallTime, bytesMax: Int) throws(HistoryError) {
-    var excess = manifest.bytesUsed - bytesMax
-    var expired: [Entry] = []
-    var last: Entry?
-    for entry in index.entries {
-      guard excess > 0 || entry.time <= time || entry.revision == last?.revision else { break }
-      let replaced = index.previous(entry).flatMap { $0.operation == .remove ? nil : $0 }
-      for case let unused? in [replaced, entry.operation == .remove ? entry : nil] {
-        expired.append(unused)
-        excess -= Int(unused.location.length)
-        last = entry
-      }
+    let lastOld = index.entries.prefix { $0.time <= time }.last?.revision ?? 0
+    let old = index.entries(after: 0, through: lastOld).filter { !unused(after: $0).isEmpty }
+    var expired = old.flatMap(unused)
+    var (common, horizons) = (manifest.commonGaps, manifest.horizons)
+    if let last = old.last { common = common.starting(with: horizon(at: last)) }
+    let excess = manifest.bytesUsed - Self.bytes(of: expired) - bytesMax
+    for (scope, entries) in excess > 0 ? oldestEntries(after: lastOld, freeing: excess) : [:] {
+      expired += entries.flatMap(unused)
+      if let last = entries.last { horizons[scope] = horizon(at: last) }
     }
-    guard let last else { return }
-    var horizon = HistoryGap(
-      cause: .expired, after: 0, through: last.revision, start: WallTime(milliseconds: 0),
-      end: last.time)
-    if let gap = manifest.gaps.first(where: { $0.hides(last.revision) }) {
-      (horizon.through, horizon.end) = (gap.through, gap.end)
-    }
-    manifest.gaps = [horizon] + manifest.gaps.filter { $0.through > horizon.through }
+    guard !expired.isEmpty else { return }
+    manifest.setGaps(common: common, horizons: horizons)
     index.remove(expired)
     try compact()
+  }
+
+  /// Returns the records that are not needed to know the state after an entry.
+  private func unused(after entry: Entry) -> [Entry] {
+    let replaced = index.previous(entry).flatMap { $0.operation == .remove ? nil : $0 }
+    return [replaced, entry.operation == .remove ? entry : nil].compactMap(\.self)
+  }
+
+  /// Returns, by namespace, the entries to expire so that the largest namespaces become equal.
+  private func oldestEntries(after revision: Int64, freeing excess: Int) -> [String: [Entry]] {
+    let scopes = index.objects.map { object -> String in
+      if case .object(let key)? = StoreKey(object.key) { key.scope } else { "" }
+    }
+    let candidates = Dictionary(
+      grouping: index.entries(after: revision, through: .max).filter { !unused(after: $0).isEmpty }
+    ) { scopes[Int($0.object)] }
+    let sizes = candidates.mapValues { Self.bytes(of: $0.flatMap(unused)) }
+    // The largest level at which the namespaces above it give up `excess` bytes in total.
+    var (level, total) = (0, 0)
+    for (rank, size) in sizes.values.sorted(by: >).enumerated() {
+      total += size
+      level = max(level, (total - excess) / (rank + 1))
+    }
+    return candidates.reduce(into: [:]) { chosen, candidate in
+      var (left, last) = (sizes[candidate.key] ?? 0, Int64(0))
+      for entry in candidate.value {
+        guard left > level || entry.revision == last else { break }
+        (left, last) = (left - Self.bytes(of: unused(after: entry)), entry.revision)
+        chosen[candidate.key, default: []].append(entry)
+      }
+    }
+  }
+
+  /// Returns the gap with which the history begins once an entry has expired.
+  private func horizon(at last: Entry) -> HistoryGap {
+    let gap = manifest.commonGaps.first { $0.hides(last.revision) }
+    return HistoryGap(
+      cause: .expired, after: 0, through: gap?.through ?? last.revision,
+      start: WallTime(milliseconds: 0), end: gap?.end ?? last.time)
+  }
+
+  private static func bytes(of entries: [Entry]) -> Int {
+    entries.reduce(0) { $0 + Int($1.location.length) }
   }
 
   /// Removes the versions of these objects that had been replaced when they were purged.
@@ -42,7 +78,7 @@ extension HistoryLog {
   /// Returns the first revision at which a purged object's state is known. In a gap, it is unknown
   /// which version was the current one.
   func limit(of purge: Purge) -> Int64 {
-    manifest.gaps.first { $0.cause == .missed && $0.hides(purge.revision) }?.through
+    manifest.commonGaps.first { $0.cause == .missed && $0.hides(purge.revision) }?.through
       ?? purge.revision
   }
 }

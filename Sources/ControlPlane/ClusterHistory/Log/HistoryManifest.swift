@@ -17,24 +17,60 @@ struct HistoryManifest: Equatable, Sendable {
   /// Identifies the key that encrypts the records.
   var keyName: String
   /// Every change up to this revision is either recorded or in a gap. A new store has revision 1.
-  var revision: Int64 = 1
+  var revision: Int64
   /// A time at which the store had no later change.
-  var time = WallTime(milliseconds: 0)
-  /// In ascending order, without overlaps.
-  var gaps: [HistoryGap] = []
-  var segments: [Segment] = []
+  var time: WallTime
+  /// The gaps that any namespace has, in ascending order and without overlaps. Other API servers
+  /// and earlier releases know only these.
+  var gaps: [HistoryGap]
+  /// The first gap of each namespace whose changes have expired earlier than those of others. The
+  /// name is empty for cluster-scoped objects.
+  private(set) var horizons: [String: HistoryGap] = [:]
+  /// While there are horizons, the gaps of all namespaces that lie within the first of `gaps`.
+  private var earlierGaps: [HistoryGap] = []
+  var segments: [Segment]
 
   static let path: FilePath = "manifest"
   private static let format: JSONValue = "keelson.history/1"
 
+  init(
+    keyName: String, revision: Int64 = 1, time: WallTime = WallTime(milliseconds: 0),
+    gaps: [HistoryGap] = [], segments: [Segment] = []
+  ) {
+    (self.keyName, self.revision, self.time) = (keyName, revision, time)
+    (self.gaps, self.segments) = (gaps, segments)
+  }
+
+  /// The gaps that all namespaces have.
+  var commonGaps: [HistoryGap] { horizons.isEmpty ? gaps : earlierGaps + gaps.dropFirst() }
+
+  func gaps(in scope: String) -> [HistoryGap] {
+    horizons[scope].map(commonGaps.starting) ?? commonGaps
+  }
+
+  mutating func setGaps(common: [HistoryGap], horizons own: [String: HistoryGap] = [:]) {
+    let start = common.first { $0.after == 0 }?.through ?? 0
+    horizons = own.filter { $0.value.through > start }
+    let latest = horizons.values.max { ($0.through, $0.end) < ($1.through, $1.end) }
+    gaps = latest.map(common.starting) ?? common
+    earlierGaps = common.filter { $0.through <= latest?.through ?? 0 }
+  }
+
   var bytesUsed: Int { segments.reduce(0) { $0 + $1.length } }
 
   var encoded: Bytes {
-    let json: JSONValue = [
+    var json: JSONValue = [
       "format": Self.format, "key": .string(keyName), "revision": .number(revision),
       "time": .number(time.milliseconds), "gaps": .array(gaps.map(\.json)),
       "segments": .array(segments.map { [.number(Int64($0.number)), .number(Int64($0.length))] }),
     ]
+    if !horizons.isEmpty, var object = json.object {
+      let sorted = horizons.sorted { $0.key < $1.key }
+      object["namespaces"] = .strings(sorted.map(\.key))
+      object["horizons"] = .array(sorted.map(\.value.json))
+      object["earlierGaps"] = .array(earlierGaps.map(\.json))
+      json = .object(object)
+    }
     let line = json.text()
     return Bytes("\(line)\n\(CRC32C.checksum(Bytes(line)))\n")
   }
@@ -52,8 +88,14 @@ struct HistoryManifest: Equatable, Sendable {
         number: UInt32(clamping: $0[0]?.int64 ?? 0),
         length: Int(UInt32(clamping: $0[1]?.int64 ?? 0)))
     }
-    return HistoryManifest(
+    var manifest = HistoryManifest(
       keyName: key, revision: revision, time: WallTime(milliseconds: time), gaps: gaps,
       segments: segments)
+    manifest.earlierGaps = HistoryGap.list(json["earlierGaps"]) ?? []
+    let names = (json["namespaces"]?.array ?? []).compactMap(\.string)
+    for (name, gap) in zip(names, HistoryGap.list(json["horizons"]) ?? []) {
+      manifest.horizons[name] = gap
+    }
+    return manifest
   }
 }

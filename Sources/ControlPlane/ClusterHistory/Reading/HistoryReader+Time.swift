@@ -23,12 +23,11 @@ extension HistoryReader {
   }
 
   func gaps(after start: Int64, through end: Int64) -> [HistoryGap] {
-    log.manifest.gaps.filter { $0.through > start && $0.after < end }
+    gaps.filter { $0.through > start && $0.after < end }
   }
 
   private func point(_ parameter: String) throws -> (revision: Int64, gap: HistoryGap?)? {
     guard let text = request[parameter] else { return nil }
-    let gaps = log.manifest.gaps
     if let revision = Int64(text), revision >= 0 {
       guard revision <= request.revision else {
         throw APIStatus.badRequest(

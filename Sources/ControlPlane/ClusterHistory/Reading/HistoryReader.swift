@@ -68,6 +68,13 @@ final class HistoryReader {
 
   var index: HistoryIndex { log.index }
 
+  /// The gaps in the history of the selected objects.
+  lazy var gaps: [HistoryGap] = {
+    let isClusterScoped = kind?.isNamespaced == false && kind != .namespace
+    let scope = named?.scope ?? (isClusterScoped ? "" : namespace)
+    return scope.map(log.manifest.gaps(in:)) ?? log.manifest.gaps
+  }()
+
   // MARK: - Selection and permissions
 
   /// Returns nil for a key that is not that of an object.
@@ -150,7 +157,7 @@ final class HistoryReader {
   func isChange(_ entry: Entry) -> Bool {
     !entry.isObserved
       || !isStatusUpdate(entry)
-        && log.manifest.gaps.contains { $0.through == entry.revision && $0.after > 0 }
+        && gaps.contains { $0.through == entry.revision && $0.after > 0 }
   }
 
   func isStatusUpdate(_ entry: Entry) -> Bool {

@@ -42,7 +42,8 @@ extension HistoryLog {
       cause: isCorrupted ? .corrupted : .missed, after: manifest.revision, through: revision,
       start: manifest.time, end: now)
     if isCorrupted || manifest.revision == 1 {
-      (gap.after, gap.start, manifest.gaps) = (0, WallTime(milliseconds: 0), [])
+      (gap.after, gap.start) = (0, WallTime(milliseconds: 0))
+      manifest.setGaps(common: [])
     }
     manifest.gaps.append(gap)
     (manifest.revision, isCorrupted) = (revision, false)
