@@ -13,31 +13,26 @@ struct CredentialVault: Sendable {
   let prefix: String
   let store: StoreClient
 
-  /// These two bounds keep a user without any rights from filling the store.
-  private static let entriesMax: Int64 = 4096
   private static let entryBytesMax = 32 << 10
 
-  /// Stores the credentials for that many seconds. Throws 429 or 431 beyond the vault's bounds.
-  func put(_ credentials: DashboardCredentials, under secret: String, for seconds: Int64)
-    async throws
-  {
+  /// Stores the credentials for that many seconds, and counts them for an owner of `SessionQuota`.
+  /// Throws 431 if they are too large.
+  func put(
+    _ credentials: DashboardCredentials, under secret: String, owner: String, for seconds: Int64
+  ) async throws {
     let text = credentials.lasting(seconds: seconds, from: Machine.wallTime()).encoded
     guard text.count <= Self.entryBytesMax else {
       throw APIStatus(
         431, "", "credentials for the dashboard must not exceed \(Self.entryBytesMax) bytes")
     }
-    var census = RangeRequest(prefix: Bytes(prefix))
-    census.countOnly = true
-    guard try await store.range(census).count < Self.entriesMax else {
-      let advice = "wait until some keys expire, or run 'keelson store del \(prefix) --prefix'"
-      throw APIStatus(
-        429, "TooManyRequests",
-        "the store prefix \(prefix) has reached its limit of \(Self.entriesMax) keys: \(advice)")
-    }
     let key = storeKey(of: secret)
     let sealed = Self.sealingKey(of: secret).seal(text, context: key)
     let lease = try await store.leaseGrant(ttl: seconds).id
-    _ = try await store.put(PutRequest(key: key, value: sealed, lease: lease))
+    let puts = [
+      PutRequest(key: key, value: sealed, lease: lease),
+      PutRequest(key: SessionQuota.key(owner: owner, lease: lease), value: Bytes(), lease: lease),
+    ]
+    _ = try await store.txn(TxnRequest(success: puts.map { RequestOp(request: .put($0)) }))
   }
 
   /// Returns nil for a secret that is unknown or has expired.

@@ -18,10 +18,12 @@ struct Sessions: Sendable {
 
   private let links: CredentialVault
   private let sessions: CredentialVault
+  private let quota: SessionQuota
 
   init(store: StoreClient) {
     links = CredentialVault(prefix: "/page/links/", store: store)
     sessions = CredentialVault(prefix: "/page/sessions/", store: store)
+    quota = SessionQuota(store: store)
   }
 
   /// Every authenticated user may have a link, since it gives no more than that user has.
@@ -34,9 +36,11 @@ struct Sessions: Sendable {
         403, "Forbidden", "a dashboard session cannot create sign-in links; run 'keelson dashboard'"
       )
     }
-    let secret = Self.newSecret()
+    // The secret begins with its owner, for whom the session counts too.
+    let owner = try await quota.admit(asked.user)
+    let secret = owner + Self.newSecret()
     try await links.put(
-      DashboardCredentials(of: asked.request), under: secret, for: Self.linkSeconds)
+      DashboardCredentials(of: asked.request), under: secret, owner: owner, for: Self.linkSeconds)
     // A browser sends the fragment to no server, so the secret stands in no request line.
     return APIResponse(json: [
       "path": .string("/page/#link=\(secret)"), "user": .string(asked.user.name),
@@ -51,7 +55,8 @@ struct Sessions: Sendable {
     else { throw Self.unauthorized("this sign-in link has already been used or has expired") }
     let (cookie, key) = (Self.newSecret(), Self.newSecret())
     let secret = DashboardCookie.sessionSecret(cookie: cookie, key: key)
-    try await sessions.put(credentials, under: secret, for: Self.sessionSeconds)
+    let owner = String(link.prefix(SessionQuota.ownerLength))
+    try await sessions.put(credentials, under: secret, owner: owner, for: Self.sessionSeconds)
     var response = APIResponse(json: ["key": .string(key)])
     response.fields.append(
       DashboardCookie(of: request).setting(cookie, seconds: Self.sessionSeconds))

@@ -1,0 +1,47 @@
+import APIServerCore
+import Base
+import Cryptography
+import EtcdAPI
+import StoreClient
+
+/// Limits the number of sign-in links and sessions, so that a user without any permissions can
+/// neither fill the store nor keep others from signing in.
+///
+/// Each link and session has an empty key with its lease, under `/page/owners/<owner>/`.
+struct SessionQuota: Sendable {
+  let store: StoreClient
+
+  /// The number of hexadecimal digits that identify an owner.
+  static let ownerLength = 16
+  private static let prefix = "/page/owners/"
+  private static let entriesMax: Int64 = 8192
+  /// An owner can have this fraction of what is free: about 480 entries in an idle cluster.
+  private static let shareDivisor: Int64 = 16
+
+  /// Returns the identifier under which a user's entries count, or throws 429 if there is no room.
+  func admit(_ user: UserInfo) async throws -> String {
+    // A team can create any number of service accounts.
+    let namespace = user.name.removingPrefix("system:serviceaccount:")?.split(atFirst: ":")?.before
+    let name =
+      namespace.map { "the service accounts of the namespace \($0)" } ?? "the user \(user.name)"
+    let owner = String(Hex.encode(Digest.hash(Bytes(name), .sha256)).prefix(Self.ownerLength))
+    let own = try await count(Self.prefix + owner + "/")
+    let others = user.groups.contains("system:masters") ? 0 : try await count(Self.prefix) - own
+    guard own * Self.shareDivisor < Self.entriesMax - others - own else {
+      throw APIStatus(
+        429, "TooManyRequests",
+        "\(own) dashboard sessions and sign-in links belong to \(name), which is the limit; "
+          + "sign out, or wait until some expire")
+    }
+    return owner
+  }
+
+  /// Returns the key that counts an entry for its owner.
+  static func key(owner: String, lease: Int64) -> Bytes { Bytes("\(prefix)\(owner)/\(lease)") }
+
+  private func count(_ prefix: String) async throws -> Int64 {
+    var request = RangeRequest(prefix: Bytes(prefix))
+    request.countOnly = true
+    return try await store.range(request).count
+  }
+}
