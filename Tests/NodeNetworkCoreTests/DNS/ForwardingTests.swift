@@ -76,7 +76,7 @@ import Testing
     server.settle { _ in found(shop) }
     #expect(server.answers.map(\.records.count) == [1, 1, 1])
     server.answers = []
-    for (pod, flights, failures) in [(0, 500, 10), (1, 1000, 20), (2, 1000, 530)] {
+    for (pod, flights, failures) in [(0, 500, 10), (1, 1000, 20), (2, 1100, 430)] {
       for number in 0..<510 { server.send(Question(name("\(number).\(pod)"), .a), from: pod) }
       #expect(server.attempts.count == flights && server.answers.count == failures)
     }

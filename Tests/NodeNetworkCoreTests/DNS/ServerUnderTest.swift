@@ -25,6 +25,7 @@ final class ServerUnderTest {
   var resolver = ResolverConfiguration()
   var attempts: [UpstreamAttempt] = []
   var answers: [Answer] = []
+  var reported: [IPAddress] = []
 
   init(upstreams: [String] = ["first"]) {
     let pods = [IPRange(podAddress(0), prefixLength: 16)]
@@ -36,8 +37,9 @@ final class ServerUnderTest {
     take(.upstreamsChanged(upstreams))
   }
 
-  func send(_ question: Question, from pod: Int = 2, id: UInt16 = 0) {
-    let client = NameClient(IPEndpoint(podAddress(pod), port: 1), askedAt: now)
+  func send(_ question: Question, from pod: Int = 2, in namespace: String? = nil, id: UInt16 = 0) {
+    let client = NameClient(
+      IPEndpoint(podAddress(pod), port: 1), namespace: namespace, askedAt: now)
     take(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
   }
 
@@ -65,6 +67,7 @@ final class ServerUnderTest {
       case .respond(let response, _, _): answers.append(response.answer)
       case .readResolver(let request): take(.resolverRead(request, resolver))
       case .ask(let attempt): attempts.append(attempt)
+      case .reportExcess(let address): reported.append(address)
       case .count, .note: break
       }
     }

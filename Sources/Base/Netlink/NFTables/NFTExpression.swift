@@ -114,6 +114,14 @@ struct NFTExpression {
     return Self("lookup", [2: first, 5: notInverted], [.init(1, text: set.name)] + target)
   }
 
+  /// Matches the packets above a rate per second.
+  static func above(_ rate: UInt32, burst: UInt32) -> Self {
+    let (seconds, packets, inverted): (UInt64, UInt32, UInt32) = (1, 0, 1)
+    return Self(
+      "limit", [3: burst, 4: packets, 5: inverted],
+      [.init(1, number: UInt64(rate).byteSwapped), .init(2, number: seconds.byteSwapped)])
+  }
+
   // MARK: - Actions
 
   enum SetOperation: UInt32 {
@@ -136,16 +144,19 @@ struct NFTExpression {
     static let randomPort: UInt32 = 0x10
   }
 
-  /// A map's value stands in the registers behind the key.
-  static func change(_ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily)
-    -> Self
-  {
+  /// A map's value is in the registers after the key. Each element gets its own copy of `match`.
+  static func change(
+    _ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily,
+    evaluating match: Self? = nil
+  ) -> Self {
     let milliseconds = UInt64(seconds) * 1000
     let value =
       set.value.isEmpty ? [] : [NetlinkAttribute(5, word: register(set.key.words(family)))]
     let timeout = NetlinkAttribute(6, number: milliseconds.byteSwapped)
+    let nested = match.map { [NetlinkAttribute(7, nesting: $0.attributes)] } ?? []
     return Self(
-      "dynset", [3: operation.rawValue, 4: first], [.init(1, text: set.name), timeout] + value)
+      "dynset", [3: operation.rawValue, 4: first],
+      [.init(1, text: set.name), timeout] + value + nested)
   }
 
   /// Writes the packet's destination address, and mends the checksums that cover it.

@@ -30,6 +30,10 @@ extension NFTStatement {
     case .found(let key, let set): key.loads(family) + [.lookUp(in: set)]
     case .learn(let key, let value, let set, let seconds):
       (key + value).loads(family) + [.change(set, .update, seconds: seconds, family)]
+    case .exceeds(let key, let rate, let burst, let set):
+      key.loads(family) + [
+        .change(set, .update, seconds: 60, family, evaluating: .above(rate, burst: burst))
+      ]
     case .forget(let key, let set):
       // The kernel demands a value for a map, although it does not look at it.
       (key + set.value).loads(family) + [.change(set, .delete, seconds: 0, family)]

@@ -44,6 +44,9 @@ public enum NFTStatement: Equatable, Sendable {
 
   /// `update @set { KEY timeout 60s : VALUE }`. An element that exists keeps its value.
   case learn([NFTField], value: [NFTField] = [], in: NFTSet, seconds: UInt32)
+  /// `update @set { KEY timeout 60s limit rate over 5/second burst 9 packets }`. It matches the
+  /// packets that exceed the rate, which is measured for each key.
+  case exceeds([NFTField], perSecond: UInt32, burst: UInt32, in: NFTSet)
   /// `delete @set { KEY : VALUE }`
   case forget([NFTField], in: NFTSet)
   /// `ip daddr set KEY map @map`, which changes this packet alone. It matches if the key is there.

@@ -55,7 +55,7 @@ struct DNSFlags {
       "agent-dir", .repeated,
       help: "data directory of the node agent ('keelson agent --dir'); if set, the DNS server "
         + "tries each pod's search domains itself, like CoreDNS autopath, so that pods send "
-        + "fewer queries")
+        + "fewer queries, and limits the queries of each namespace")
     flags.declare(
       "take-over", .integer,
       help: "PID of a DNS server to replace: start serving on its address, then stop it")
@@ -81,8 +81,11 @@ struct DNSFlags {
     settings.upstreams = try upstreams()
     settings.upstreamNetwork = text("upstream-netns")
     settings.folder = text("data-dir")
-    settings.resolverFolders = values.repeated("agent-dir").map {
-      ResolverLinks(nodeFolder: $0).path
+    let links = values.repeated("agent-dir").map(ResolverLinks.init)
+    settings.resolverFolders = links.map(\.path)
+    settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
+    if let reports = settings.folder.map(DNSBudgetReports.init) {
+      settings.reportExcess = reports.add
     }
     return settings
   }

@@ -35,6 +35,7 @@ public final class NodeAgent {
   private(set) var agentPort: AgentPort?
   private var manifests: ManifestDirectory?
   private var reports: RepeatingTimer?
+  private var dnsWarnings: RepeatingTimer?
   /// It is nil on a node that uses no CNI plugins.
   private(set) var cni: CNIMonitor?
   var parentCgroupSettings: [CgroupValues.Setting] = []
@@ -168,6 +169,9 @@ public final class NodeAgent {
       self?.runtime?.restoreReserve()
       self?.reportNode()
     }
+    dnsWarnings = loop.scheduleRepeating(every: .seconds(5)) { [supplier] in
+      for warning in supplier.work.network.takeDNSWarnings() { supplier.apiServer.record(warning) }
+    }
   }
 
   /// The pods go on: their supervisors do not need the agent. Then `body` runs.
@@ -282,6 +286,7 @@ public final class NodeAgent {
     lookout.close()
     policies?.close()
     registration.close()
+    dnsWarnings?.cancel()
     cni?.close()
     manifests?.close()
     reports?.cancel()

@@ -83,6 +83,11 @@ public final class PodNetwork: Sendable {
     }
   }
 
+  /// Returns the warnings that the node's DNS server has reported since the last call.
+  func takeDNSWarnings() -> [PodNotice] {
+    DNSBudgetReports(in: nodeDirectory + "/dns").take(resolvers: resolvers)
+  }
+
   /// Undoes whatever was done for the pod, by its records alone.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let folder = PodSandbox(pod)
@@ -132,6 +137,13 @@ public final class PodNetwork: Sendable {
       try router.protectPluginPods()
     }
     try bridgeFilter.note(attachment.chain)
+    // Earlier releases made links that the DNS server cannot follow.
+    if let address = result.addresses.first.flatMap({ IPAddress($0) }),
+      resolvers.pod(at: address) != attachment.pod
+    {
+      // The pod runs without them too, as it must on a full disk.
+      try? resolvers.add(folder, of: attachment.pod, addresses: result.addresses)
+    }
     return result.addresses
   }
 
@@ -162,7 +174,7 @@ public final class PodNetwork: Sendable {
       result = NetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
     }
     try SmallFile.write(result.encoded, at: folder.resultPath)
-    try resolvers.add(folder, addresses: result.addresses)
+    try resolvers.add(folder, of: spec.pod, addresses: result.addresses)
     return result.addresses
   }
 }

@@ -1,9 +1,10 @@
-import Base
+public import Base
 import Linux
-import NodeAgentCore
+public import NodeAgentCore
 
-/// A folder in which each pod's address is a link to the pod's resolv.conf. The node's name server
-/// learns from it which search list a client has.
+/// A directory in which each pod's address is a link to the pod's resolv.conf. The node's DNS
+/// server reads a client's search list from it. The links are hard links, because that server
+/// cannot enter the pods' directories. The target of the symbolic link `ADDRESS.pod` names the pod.
 public struct ResolverLinks: Sendable {
   public let path: String
 
@@ -11,18 +12,30 @@ public struct ResolverLinks: Sendable {
     path = nodeFolder + "/resolvers"
   }
 
-  func add(_ sandbox: PodSandbox, addresses: [String]) throws(HostFailure) {
+  /// Returns nil for an address that no pod of this node has.
+  public func pod(at address: IPAddress) -> PodName? {
+    let words = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
+    guard words.count == 3 else { return nil }
+    return PodName(namespace: String(words[0]), name: String(words[1]), uid: String(words[2]))
+  }
+
+  func add(_ sandbox: PodSandbox, of pod: PodName, addresses: [String]) throws(HostFailure) {
+    try remove(addresses: addresses)
     for link in links(addresses) {
-      try SmallFile.remove(at: link)
       try trying(to: "create \(link)") { () throws(Errno) in
         try Files.makeFolders(path)
-        try Files.makeLink(link, to: sandbox.resolverPath)
+        try Files.makeLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
+        do throws(Errno) {
+          try Files.makeHardLink(link, to: sandbox.resolverPath)
+        } catch .crossesDevices, .notFound {
+          // Without the search list, the pod's lookups only take more queries.
+        }
       }
     }
   }
 
   func remove(addresses: [String]) throws(HostFailure) {
-    for link in links(addresses) { try SmallFile.remove(at: link) }
+    for link in links(addresses).flatMap({ [$0, $0 + ".pod"] }) { try SmallFile.remove(at: link) }
   }
 
   private func links(_ addresses: [String]) -> [String] {

@@ -72,6 +72,10 @@ final class DNSMetrics {
       registry.counter("coredns_cache_hits_total", help: "Lookups served from the cache.")
     case .occurrence(.cacheMiss):
       registry.counter("coredns_cache_misses_total", help: "Lookups not found in the cache.")
+    case .occurrence(.droppedQuery):
+      registry.counter(
+        "keelson_dns_dropped_queries_total",
+        help: "Queries dropped because their namespace exceeded its rate limit.")
     case .occurrence(.overload):
       registry.counter(
         "coredns_forward_max_concurrent_rejects_total",

@@ -7,14 +7,17 @@ import NodeNetworkCore
 final class DNSPort {
   private let loop: EventLoop
   private let serves: (IPAddress) -> Bool
+  private let namespaces: ClientNamespaces
   private let receive: (Bytes, NameClient) -> Void
   private var datagrams: UDPPort?
   private var listener: TCPListener?
-  private var streams: [UInt64: (client: IPAddress, stream: ClientStream)] = [:]
+  private var streams: [UInt64: (client: NameClient, stream: ClientStream)] = [:]
   private var acceptedCount: UInt64 = 0
 
   private static let streamsMax = 1000
   private static let streamsOfOneClientMax = 200
+  /// A namespace can have this many even if others have reached the limit, up to twice that.
+  private static let reservedStreams = 100
 
   /// Listens on `endpoint`. Only clients that `serves` approves may keep a connection open.
   ///
@@ -22,9 +25,10 @@ final class DNSPort {
   /// needed, because Linux delivers datagrams to the socket that was bound last.
   init(
     on endpoint: IPEndpoint, inheriting inherited: consuming Socket?, loop: EventLoop,
-    serves: @escaping (IPAddress) -> Bool, receive: @escaping (Bytes, NameClient) -> Void
+    namespaces: ClientNamespaces, serves: @escaping (IPAddress) -> Bool,
+    receive: @escaping (Bytes, NameClient) -> Void
   ) throws(Errno) {
-    self.loop = loop
+    (self.loop, self.namespaces) = (loop, namespaces)
     self.serves = serves
     self.receive = receive
     let address = SocketAddress(endpoint)
@@ -43,7 +47,7 @@ final class DNSPort {
     }
     datagrams = try UDPPort(socket, loop: loop) { arrival in
       guard case .success(let (bytes, peer)) = arrival else { return }
-      receive(bytes, NameClient(peer.endpoint, askedAt: loop.now))
+      receive(bytes, namespaces.client(peer.endpoint, at: loop.now))
     }
   }
 
@@ -67,20 +71,30 @@ final class DNSPort {
     for (_, stream) in streams.values { stream.abort() }
   }
 
+  private func hasRoom(for client: NameClient) -> Bool {
+    let others = streams.values.lazy.map(\.client)
+    guard
+      others.count(where: { $0.endpoint.address == client.endpoint.address })
+        < Self.streamsOfOneClientMax
+    else { return false }
+    return streams.count < Self.streamsMax
+      || streams.count < 2 * Self.streamsMax
+        && others.count { $0.owner == client.owner } < Self.reservedStreams
+  }
+
   private func accept(_ socket: consuming Socket, from peer: SocketAddress) {
     let sender = peer.endpoint
-    guard serves(sender.address), streams.count < Self.streamsMax,
-      streams.values.count(where: { $0.client == sender.address }) < Self.streamsOfOneClientMax
-    else { return }
+    let client = namespaces.client(sender, at: loop.now)
+    guard serves(sender.address), hasRoom(for: client) else { return }
     acceptedCount += 1
     let number = acceptedCount
     do {
       let stream = try ClientStream(socket, peer: peer, loop: loop) { [self] query in
-        receive(query, NameClient(sender, connection: number, askedAt: loop.now))
+        receive(query, namespaces.client(sender, connection: number, at: loop.now))
       } onClose: { [self] in
         streams[number] = nil
       }
-      streams[number] = (sender.address, stream)
+      streams[number] = (client, stream)
     } catch {
       // The kernel has no room for it. The client sees its connection end, and asks again.
     }

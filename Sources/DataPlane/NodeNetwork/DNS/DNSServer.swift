@@ -54,7 +54,8 @@ public final class DNSServer {
   public func listen(inheriting inherited: consuming Socket?) throws(DNSStartError) {
     do {
       port = try DNSPort(
-        on: settings.address, inheriting: inherited, loop: loop, serves: { self.core.serves($0) },
+        on: settings.address, inheriting: inherited, loop: loop,
+        namespaces: ClientNamespaces(read: settings.namespace), serves: { self.core.serves($0) },
         receive: { self.take(.received($0, from: $1)) })
     } catch {
       throw .listening(settings.address, error)
@@ -122,10 +123,18 @@ public final class DNSServer {
         let resolver = settings.readResolver(ofPodAt: request.client.endpoint.address)
         take(.resolverRead(request, resolver ?? ResolverConfiguration()))
       case .ask(let attempt): ask(attempt)
+      case .reportExcess(let address): reportExcess(of: address)
       case .count(let occurrence): metrics.count(.occurrence(occurrence))
       case .note(let note):
         logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
       }
+    }
+  }
+
+  private func reportExcess(of address: IPAddress) {
+    logger.warn("a namespace has exceeded its budget of queries", ["client": address])
+    do { try settings.reportExcess(address) } catch {
+      logger.warn("failed to report the excess to the node agent", ["error": error])
     }
   }
 

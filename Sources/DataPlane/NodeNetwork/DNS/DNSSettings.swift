@@ -17,6 +17,10 @@ public struct DNSSettings: Sendable {
   public var folder: String?
   /// Folders that hold each pod's resolv.conf under the pod's address.
   public var resolverFolders: [String] = []
+  /// Returns the namespace of the pod that has an address.
+  public var namespace: @Sendable (IPAddress) -> String? = { _ in nil }
+  /// Reports a pod whose namespace has exceeded its budget.
+  public var reportExcess: @Sendable (IPAddress) throws(Errno) -> Void = { _ in }
 
   public enum Upstreams: Sendable {
     case fixed([SocketAddress])

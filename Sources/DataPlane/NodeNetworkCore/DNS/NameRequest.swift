@@ -6,13 +6,19 @@ public struct NameClient: Hashable, Sendable {
   public let endpoint: IPEndpoint
   /// The number of the TCP connection; nil for UDP.
   public let connection: UInt64?
+  /// Nil for a client that is not a known pod of this node.
+  public let namespace: String?
   public let askedAt: Instant
 
-  public init(_ endpoint: IPEndpoint, connection: UInt64? = nil, askedAt: Instant) {
-    self.endpoint = endpoint
-    self.connection = connection
-    self.askedAt = askedAt
+  public init(
+    _ endpoint: IPEndpoint, connection: UInt64? = nil, namespace: String? = nil, askedAt: Instant
+  ) {
+    (self.endpoint, self.connection) = (endpoint, connection)
+    (self.namespace, self.askedAt) = (namespace, askedAt)
   }
+
+  /// The name under which the client's waiting queries and connections count.
+  public var owner: String { namespace ?? "\(endpoint.address)" }
 }
 
 /// A query on its way to a response. It looks up one name after another:

@@ -12,6 +12,11 @@ public struct NameServer {
   private var cache = ResponseCache()
   private var forwarder: Forwarder
   private var expansion: SearchExpansion
+  private var queries = RateBudget(interval: .seconds(1) / queriesPerSecond, burst: 2000)
+  private var reports = RateBudget(interval: .seconds(60), burst: 1)
+
+  /// The rate of queries that the pods of one namespace may send.
+  static let queriesPerSecond = 5000
 
   public enum Event {
     case received(Bytes, from: NameClient)
@@ -27,13 +32,15 @@ public struct NameServer {
     /// Read the resolv.conf of the pod that has sent the request.
     case readResolver(NameRequest)
     case ask(UpstreamAttempt)
+    /// Tell the pod with this address that its namespace has exceeded a budget.
+    case reportExcess(IPAddress)
     case count(Occurrence)
     case note(Note)
   }
 
   /// The things that metrics count, and that no other effect shows.
   public enum Occurrence: Hashable {
-    case cacheHit, cacheMiss, overload
+    case cacheHit, cacheMiss, overload, droppedQuery
   }
 
   /// The server answers clients in `clientRanges` and the cluster's nodes.
@@ -56,6 +63,10 @@ public struct NameServer {
   public mutating func step(_ event: Event, at now: Instant, into effects: inout [Effect]) {
     switch event {
     case .received(let bytes, let client):
+      if let namespace = client.namespace, !queries.take(for: namespace, at: now) {
+        effects.append(.count(.droppedQuery))
+        return reportExcess(of: client, at: now, into: &effects)
+      }
       guard let request = admit(bytes, from: client, into: &effects) else { return }
       if expansion.mayApply(to: request.question) { return effects.append(.readResolver(request)) }
       advance(request, at: now, into: &effects)
@@ -72,6 +83,13 @@ public struct NameServer {
       forwarder.use(addresses)
       cache = ResponseCache()
     }
+  }
+
+  private mutating func reportExcess(
+    of client: NameClient, at now: Instant, into effects: inout [Effect]
+  ) {
+    guard let namespace = client.namespace, reports.take(for: namespace, at: now) else { return }
+    effects.append(.reportExcess(client.endpoint.address))
   }
 
   /// Makes a request of the bytes, or tells the client why not.
@@ -118,7 +136,12 @@ public struct NameServer {
         final = request.take(cached)
       } else {
         effects.append(.count(.cacheMiss))
-        if forwarder.forward(request.lookup, for: request, at: now, into: &effects) { return }
+        if !forwarder.hasRoom(for: request) {
+          effects.append(.count(.overload))
+          reportExcess(of: request.client, at: now, into: &effects)
+        } else if forwarder.forward(request, at: now, into: &effects) {
+          return
+        }
         final = request.take(Answer(.serverFailure))
       }
     }

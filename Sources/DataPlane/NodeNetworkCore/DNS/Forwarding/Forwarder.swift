@@ -9,6 +9,7 @@ struct Forwarder {
   private var upstreams: Upstreams
   private var flights: [Lookup: Flight] = [:]
   private var waitingClients = Tally<IPAddress>()
+  private var waitingOwners = Tally<String>()
 
   private struct Flight {
     var untried: ArraySlice<String>
@@ -19,8 +20,9 @@ struct Forwarder {
     /// Each flight holds a socket.
     static let flights = 1000
     static let requests = 10_000
-    /// One pod cannot take all flights.
     static let requestsOfOneClient = 500
+    /// A namespace can have this many even if others have reached the limits, up to twice those.
+    static let reservedRequests = 100
     static let patience = Duration.seconds(1)
     /// With three upstreams the sum is the 5 s for which a C library waits.
     static let patienceWithLast = Duration.seconds(3)
@@ -36,18 +38,18 @@ struct Forwarder {
     upstreams.replace(by: addresses)
   }
 
-  /// Lets a request wait for a lookup. Returns false if there is no upstream, or no room.
-  mutating func forward(
-    _ lookup: Lookup, for request: NameRequest, at now: Instant, into effects: inout [Effect]
-  ) -> Bool {
-    let client = request.client.endpoint.address
-    guard waitingClients.total < Limits.requests,
-      waitingClients.count(of: client) < Limits.requestsOfOneClient,
-      flights.count < Limits.flights || flights[lookup] != nil
-    else {
-      effects.append(.count(.overload))
-      return false
-    }
+  func hasRoom(for request: NameRequest) -> Bool {
+    let factor = waitingOwners.count(of: request.client.owner) < Limits.reservedRequests ? 2 : 1
+    return waitingClients.count(of: request.client.endpoint.address) < Limits.requestsOfOneClient
+      && waitingClients.total < Limits.requests * factor
+      && (flights.count < Limits.flights * factor || flights[request.lookup] != nil)
+  }
+
+  /// Lets a request wait for its lookup. Returns false if there is no upstream server.
+  mutating func forward(_ request: NameRequest, at now: Instant, into effects: inout [Effect])
+    -> Bool
+  {
+    let lookup = request.lookup
     if flights[lookup] == nil {
       var untried = upstreams.order(at: now)
       guard let attempt = Self.attempt(lookup, &untried) else { return false }
@@ -55,7 +57,8 @@ struct Forwarder {
       effects.append(.ask(attempt))
     }
     flights[lookup]?.requests.append(request)
-    waitingClients.add(client)
+    waitingClients.add(request.client.endpoint.address)
+    waitingOwners.add(request.client.owner)
     return true
   }
 
@@ -75,7 +78,10 @@ struct Forwarder {
       effects.append(.ask(next))
       return nil
     }
-    for request in flight.requests { waitingClients.remove(request.client.endpoint.address) }
+    for request in flight.requests {
+      waitingClients.remove(request.client.endpoint.address)
+      waitingOwners.remove(request.client.owner)
+    }
     return (answer, flight.requests)
   }
 

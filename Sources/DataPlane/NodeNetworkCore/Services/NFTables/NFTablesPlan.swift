@@ -42,7 +42,7 @@ public struct NFTablesPlan: Sendable {
   public var layout: NFTLayout {
     var shared =
       RefusalRules.layout(network, mode: mode) + SourceRules.layout(network)
-      + ClaimRules.layout(network)
+      + ClaimRules.layout(network) + DNSRateRules.layout(network)
     if !sourceRanges.values.isEmpty {
       shared = shared + ClientRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
     }

@@ -1,0 +1,30 @@
+import Base
+import DNS
+import NodeNetworkCore
+import Testing
+
+@Suite struct `The DNS budgets of a namespace` {
+  private let server = ServerUnderTest()
+  private let web = Question(name("web.br.svc.cluster.local"), .a)
+
+  @Test func `its pods share one rate, and other clients keep theirs`() {
+    for number in 0..<2500 { server.send(web, from: 10 + number % 20, in: "a") }
+    #expect(server.answers.count == 2000 && server.reported == [podAddress(10)])
+    server.answers = []
+    server.send(web, from: 2, in: "b")
+    server.send(web, from: 3)
+    #expect(server.answers.count == 2)
+    server.now = server.now + .milliseconds(10)
+    for _ in 0..<200 { server.send(web, from: 10, in: "a") }
+    #expect(server.answers.count == 52 && server.reported.count == 1)
+  }
+
+  @Test func `more pods do not take the reserve of another namespace`() {
+    for number in 0..<2000 {
+      server.send(Question(name("\(number).a"), .a), from: 10 + number % 100, in: "a")
+    }
+    #expect(server.attempts.count == 1000 && server.reported.count == 1)
+    for number in 0..<100 { server.send(Question(name("\(number).b"), .a), from: 2, in: "b") }
+    #expect(server.attempts.count == 1100 && server.reported.count == 1)
+  }
+}
