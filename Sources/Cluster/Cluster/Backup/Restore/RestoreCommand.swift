@@ -92,11 +92,13 @@ extension RestoreTarget {
       lines += ["To use kubectl:", "  export KUBECONFIG=\(directory.kubeconfig.shellWord)"]
     }
     let hasMoved = plan.membership?.host.address != source.membership?.host.address
-    if hasMoved || directory.path != archive.manifest.directory {
-      let commands = AddOnHost.enabled(plan, in: directory).map {
-        "  keelson addon enable \($0.host.addOn.name)"
-      }
-      if !commands.isEmpty { lines += ["To update the add-ons for this host:"] + commands }
+    // A backup has no images.
+    let outdated = AddOnHost.enabled(plan, in: directory).map(\.host.addOn).filter {
+      hasMoved || directory.path != archive.manifest.directory || !$0.packedPrograms.isEmpty
+    }
+    if !outdated.isEmpty {
+      lines.append("To update the add-ons for this host:")
+      lines += outdated.map { "  keelson addon enable \($0.name)" }
     }
     guard let hosts else { return lines }
     let others = hosts.history.includingMissing(HostList()).hosts.filter { $0.uid != hosts.own.uid }
