@@ -117,7 +117,7 @@ class ContainerFiles(ProjectCase):
         self.compose("stop", "server")
         before = pods()
         self.enforce("restricted")
-        for command in "start job", "up -d job", "start server":
+        for command in "start job", "up -d job", "start server", "up -d --force-recreate server":
             self.assertRegex(self.refusal(*command.split()), "not started.* violates PodSecurity")
         self.compose("stop")
         self.assertEqual(pods(), before)

@@ -148,6 +148,15 @@ public struct ProjectStart: Sendable {
     if let reason = await access.refusal(of: wanted, isReplacement: exists) {
       throw service.field.refusal(reason)
     }
+    // Pod Security admits every workload, and refuses only its pods.
+    let pod = ObjectAddress("v1", "Pod", namespace: access.name, name: wanted.name)
+      .object(wanted.at("spec", "template"))
+    if exists, service.replicas > 0,
+      let reason = await access.refusal(of: pod, isReplacement: true),
+      reason.contains(bytes: "violates PodSecurity")
+    {
+      throw service.field.refusal("not started: \(reason); see 'keelson help pod-security'")
+    }
   }
 
   /// Services that do not depend on each other start side by side.
