@@ -18,6 +18,7 @@ extension AddOnSession {
 
     try host.withdraw()
     try processes.stop(host.processName)
+    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
     if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
     let kept = try await objects.remove(record.objects, purges: purges)
     try await removeImages()

@@ -33,6 +33,7 @@ extension AddOnSession {
     }
     let bundle = addOn.bundle(context)
     try host.install(installation, bundle: bundle)
+    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
     _ = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
     let kept = try await carryOut(changes)
     try runProcess(of: bundle)

@@ -63,6 +63,11 @@ public struct ClusterPlan: Hashable, Sendable {
       Self.port(nodePort ?? clientPort, at: host)
     }
 
+    /// The ports on which the member listens at an address.
+    func ports(at host: IPv4Address) -> [UInt16] {
+      [clientPort, peerPort, nodePort].compactMap { $0 }.map { Self.port($0, at: host) }
+    }
+
     private static func url(_ host: IPv4Address, _ number: UInt16) -> String {
       "https://\(host):\(port(number, at: host))"
     }
@@ -130,9 +135,7 @@ public struct ClusterPlan: Hashable, Sendable {
   /// The same ports, each with the name of its process.
   var listeners: [(process: String, port: UInt16)] {
     let ofMembers = members.flatMap { member in
-      [member.clientPort, member.peerPort, member.nodePort].compactMap { $0 }.map {
-        (member.name, $0)
-      }
+      member.ports(at: .loopback).map { (member.name, $0) }
     }
     return ofMembers + apiServers.map { ($0.name, $0.port) }
       + components.map { ($0.name, $0.metricsPort) }

@@ -389,6 +389,7 @@ struct ClusterStart {
       try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
     }
     if plan.roles.contains(.controlPlane) { try await makeNamespaces(plan) }
+    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
     for node in plan.nodes {
       try await readiness.awaitProcess(node)
       steps.done("node \(node)", "sending heartbeats")
@@ -411,6 +412,9 @@ struct ClusterStart {
     if plan.membership != nil {
       try await readiness.awaitProcess(Membership.keeper)
       steps.done(Membership.keeper, "watching the cluster's hosts and CAs")
+    }
+    if let (text, fix) = try UnprivilegedStart.problem(in: folder) {
+      complain("Warning: \(text); \(fix)")
     }
   }
 

@@ -175,6 +175,7 @@ struct Upgrade {
       case .updateRoles:
         guard plan.hasAuthorityKeys else { continue }
         try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+        try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
       case .labelNode: try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
       }
     }

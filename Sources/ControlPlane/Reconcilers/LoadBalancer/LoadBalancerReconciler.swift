@@ -14,7 +14,7 @@ public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
   public let electsLeader = true
   public let collections: [Collection] = [
-    .objects(.service), .objects(.node), .nodes, .network, .allocations,
+    .objects(.service), .objects(.node), .objects(.configMap), .nodes, .network, .allocations,
   ]
   private let settings: BalancerSettings
 
@@ -70,6 +70,7 @@ public struct LoadBalancerReconciler: Reconciler {
     case .object(let key)? where key.kind == .node:
       old?.node?.isReady != new?.node?.isReady
         || old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
+    case .object(let key)? where key.kind == .configMap: ReservedPorts.isList(key)
     case .desiredIngress?: old?.json["ports"] != new?.json["ports"]
     default: BalancedService(old) != nil || BalancedService(new) != nil
     }

@@ -9,14 +9,6 @@ struct NodeAssignment {
   let service: BalancedService
   let view: ClusterView
 
-  /// The ports that a Service must not take from the hosts, because the cluster would be lost.
-  private static let hostPorts: [String: String] = [
-    "22/TCP": "SSH", "179/TCP": "BGP", "2379/TCP": "the store", "2380/TCP": "the store",
-    "6443/TCP": "the API server", "10250/TCP": "the node agent", "2381/TCP": "the store",
-    "6444/TCP": "Keelson", "6444/UDP": "Keelson",
-    "8472/UDP": "VXLAN", "51871/UDP": "WireGuard",
-  ]
-
   func plan(at now: WallTime) -> Plan {
     let taken = takenPorts
     for port in Self.ports(of: service) {
@@ -56,24 +48,11 @@ struct NodeAssignment {
 
   /// The users of ports. Of two Services, the older one keeps a port, as in the proxies.
   private var takenPorts: [String: String] {
-    var taken = Self.hostPorts
+    var taken: [String: String] = [:]
     for other in view.members(of: .loadBalancers).compactMap(BalancedService.init)
     where other.object.createRevision < service.object.createRevision && other.usesNodes {
       for port in Self.ports(of: other) { taken[port] = "the Service \(other.name)" }
     }
-    let api = view[ObjectKey(.service, namespace: "default", name: "kubernetes")]
-    if let port = api?.json["spec"]?["ports"]?[0]?["targetPort"]?.int64 {
-      taken["\(port)/TCP"] = "the API server"
-    }
-    for node in view.objects(.node) {
-      taken["\(CoreV1.Node(node).status.daemonEndpoints.kubeletEndpoint.Port)/TCP"] =
-        "the node agent"
-      guard let record = NodeRecords.stored(for: node.meta.name, in: view).first?.record else {
-        continue
-      }
-      let ports = IngressRecord(.object(record.json)).ports
-      for port in [ports.http, ports.https] { taken["\(port)/TCP"] = "the ingress controller" }
-    }
-    return taken
+    return taken.merging(ReservedPorts.users(in: view)) { $1 }
   }
 }
