@@ -133,8 +133,7 @@ let table = [
   Row(
     "Reconcilers", "ControlPlane", .pure,
     [
-      "Base", "JSON", "HTTP", "Regex", "Objects", "Schemas", "NetworkModel", "ReconcilerKit",
-      "ObjectRules",
+      "Base", "JSON", "HTTP", "Objects", "Schemas", "NetworkModel", "ReconcilerKit", "ObjectRules",
       "Registry",
     ]),
   Row(

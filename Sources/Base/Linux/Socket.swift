@@ -11,6 +11,9 @@ public struct Socket: ~Copyable {
 
   public var rawValue: Int32 { descriptor.rawValue }
 
+  /// Returns the descriptor, which the caller must close.
+  public consuming func release() -> Int32 { descriptor.release() }
+
   /// A listening socket. Port 0 lets the kernel choose: see `localAddress`.
   ///
   /// A wildcard address, `0.0.0.0` or `::`, stands for both families, as in Go's servers: clients
@@ -65,7 +68,8 @@ public struct Socket: ~Copyable {
     let outcome = unsafe clinux_accept(rawValue, &peer)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
     let socket = Socket(owning: try check(outcome))
-    _ = try check(clinux_no_delay(socket.rawValue))
+    // A Unix socket has no address family that `peer` can hold, and no delay.
+    if peer.family != 0 { _ = try check(clinux_no_delay(socket.rawValue)) }
     return AcceptedSocket(socket: socket, peer: SocketAddress(peer))
   }
 

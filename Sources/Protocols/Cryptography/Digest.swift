@@ -9,6 +9,8 @@ public enum DigestAlgorithm: Sendable {
   case sha1
   /// 32 bytes.
   case sha256
+  /// 64 bytes.
+  case sha512
 }
 
 /// A hash over bytes that come in parts.
@@ -26,6 +28,7 @@ public enum DigestAlgorithm: Sendable {
       case .md5: unsafe EVP_md5()
       case .sha1: unsafe EVP_sha1()
       case .sha256: unsafe EVP_sha256()
+      case .sha512: unsafe EVP_sha512()
       }
     let started = unsafe EVP_DigestInit_ex(context, kind, nil)
     precondition(started == 1, "OpenSSL lacks a standard digest")

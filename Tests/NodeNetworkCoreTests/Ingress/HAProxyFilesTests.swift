@@ -19,13 +19,13 @@ import Testing
     let table = RouteTable(
       ["shop.web": record], verdicts: [record.certificates[0]: .usable(file: "a.pem")],
       faults: &faults)
-    let all = HAProxyFiles(table, endpoints: [:], hasIPv6: true).all
+    let all = HAProxyFiles(table, endpoints: [:], hasIPv6: true, clusterRanges: []).all
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.text) })
   }
 
   @Test func `any path is one Lua string, and changes no configuration`() throws {
     func delimiters(_ files: [String: String]) throws -> [UInt8] {
-      try #require(files["table.lua"]).utf8.filter { $0 < 0x20 || $0 == UInt8(ascii: "\"") }
+      try #require(files["data.lua"]).utf8.filter { $0 < 0x20 || $0 == UInt8(ascii: "\"") }
     }
     var random = PRNG(seed: 1)
     let configuration = try #require(files()["haproxy.cfg"])

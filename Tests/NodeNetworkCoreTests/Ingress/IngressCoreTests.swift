@@ -16,6 +16,7 @@ import Testing
   /// The effects of one step, by their kind.
   private struct Step {
     var endpoints: [String]?
+    var records: [String: IngressRecord]?
     var followed: Int64?
     var write: StoreCallID?
   }
@@ -27,6 +28,7 @@ import Testing
     core.step([event], at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     var step = Step()
     for case .serve(let order) in effects {
+      step.records = order.records
       step.endpoints = (order.endpoints[web] ?? [:]).keys.sorted().map(\.address.description)
     }
     for case .followed(let revision) in effects { step.followed = revision }
@@ -83,6 +85,34 @@ import Testing
     #expect(step(mixed).endpoints == ["10.0.0.1"])
     step(served)
     #expect(step(batch(ending: ["fd00::1"], at: 2)).endpoints == ["fd00::1"])
+  }
+
+  /// Stores a new version of a record, and returns whether haproxy was given it at once.
+  private mutating func change(_ name: String, at revision: Int64) -> Bool {
+    let record = IngressRecord(
+      seniority: revision, routes: [IngressRoute(host: "", .rest, to: web)])
+    let value = KeyValue(
+      key: Bytes("/nodes/n1/desired/ingress/\(name)"), modRevision: revision,
+      value: Bytes(JSONValue.object(record.json).text()))
+    let delivery = StoreDelivery.events(revision: revision, [EtcdAPI.Event(type: .put, kv: value)])
+    guard step(.store(.delivered(StoreWatchID(2), delivery))).records != nil else { return false }
+    step(served)
+    return true
+  }
+
+  @Test mutating func `limits a namespace's reloads only if others are served`() {
+    list()
+    step(batch("10.0.0.1", at: 1))
+    step(served)
+    let alone = (Int64(2)..<100).filter { change("shop.web", at: $0) }
+    let beside = (Int64(100)..<200).filter { change("busy.web", at: $0) }
+    #expect(alone.count == 98 && beside == Array(100..<132))
+    #expect(step(batch("10.0.0.2", at: 200)).records?["busy.web"]?.seniority == 131)
+    step(served)
+    #expect(step(.tick, after: .seconds(5)).records?["busy.web"]?.seniority == 199)
+    step(served)
+    let atOnce = [change("busy.web", at: 201), change("shop.web", at: 202)]
+    #expect(atOnce == [false, true])
   }
 
   @Test mutating func `tries an order and a report again after a pause`() throws {

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 public import Objects
 public import ReconcilerKit
@@ -18,6 +19,26 @@ public enum IngressClasses {
 
   public static func isOwn(_ ingressClass: StoredObject) -> Bool {
     ingressClass.json["spec"]?["controller"]?.string == controller
+  }
+
+  /// A selector that a node cannot satisfy by labeling itself.
+  public static let example = restrictedDomain + "/edge=true"
+  private static let restrictedDomain = "node-restriction.kubernetes.io"
+
+  /// Returns the warning for a class whose selector any node can satisfy by labeling itself.
+  public static func warning(for ingressClass: JSONObject) -> String? {
+    guard let text = ObjectMeta(of: ingressClass).annotations[nodeSelector],
+      let selector = try? LabelSelector(parsing: text), !selector.isEverything
+    else { return nil }
+    let requirements = text.split(byte: ",").map { String($0.trimmed) }
+    let isSafe = requirements.contains {
+      $0.contains(bytes: restrictedDomain + "/")
+        && (try? LabelSelector(parsing: $0))?.matches([String: String]()) != true
+    }
+    return isSafe
+      ? nil
+      : "a node can give itself the labels \(text), and then receives the TLS keys of all "
+        + "namespaces; select a label that only an administrator can set, such as \(example)"
   }
 
   /// The annotation is older than the field, and Kubernetes gives it precedence.

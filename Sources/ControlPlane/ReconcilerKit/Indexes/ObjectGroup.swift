@@ -32,7 +32,8 @@ public enum ObjectGroup: Hashable, Sendable {
   case servicesWithOtherAddresses
   /// The Deployments of a namespace that react when their ConfigMaps or Secrets change.
   case deploymentsFollowingSources(namespace: String)
-  /// The Ingresses, Gateways and routes that name this Service, Secret or Gateway.
+  /// The Ingresses, Gateways and routes that name this Service, Secret or Gateway. For a
+  /// Namespace, the Ingresses of other namespaces that name an object in it.
   case ingresses(naming: ObjectKey)
   /// The Namespaces with the annotation of `HostReservations`.
   case namespacesReservingHosts
@@ -151,7 +152,9 @@ public enum ObjectGroup: Hashable, Sendable {
     annotated.append(
       ObjectKey(
         serviceHost: authority.prefix { $0 != ":" && $0 != "?" }.lowercased(), from: namespace))
-    return Set(services + secrets + annotated.compactMap(\.self)).map(ObjectGroup.ingresses)
+    let named = services + secrets + annotated.compactMap(\.self)
+    let others = named.map(\.namespace).filter { $0 != namespace }
+    return Set(named + others.map { ObjectKey(.namespace, name: $0) }).map(ObjectGroup.ingresses)
   }
 
   private static func groups(ofService spec: CoreV1.ServiceSpec) -> [ObjectGroup] {

@@ -20,6 +20,9 @@ struct GatewayPlan {
     (record.listeners, record.certificates) = (
       valid.compactMap(\.endpoint), valid.compactMap(\.certificate)
     )
+    if record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern) {
+      record.policy.scope = HostReservations(in: view).scope(of: [key.namespace])
+    }
     if let thumbprint = ACMENames.thumbprint(for: gateway.object, in: view) {
       record.routes = listeners.filter {
         $0.endpoint?.usesTLS == true && $0.rejection == nil && !HostScope.isPattern($0.host)

@@ -29,19 +29,24 @@ struct RoutePlan {
       else { continue }
       let old = previous.first { $0["controllerName"] == controller && $0["parentRef"] == parent }
       var rejection: GatewayProblem?
-      do { try attach(to: gateway, through: parent) } catch { rejection = error }
+      var reported: [GatewayProblem] = []
+      do { reported = try attach(to: gateway, through: parent) } catch { rejection = error }
       parents.append([
         "parentRef": parent, "controllerName": controller,
-        "conditions": conditions(rejection).json(replacing: old, of: route, at: now),
+        "conditions": conditions(rejection, reported).json(replacing: old, of: route, at: now),
       ])
     }
     // Two controllers must not keep reordering each other's entries.
     if Set(parents) == Set(previous) { parents = previous }
   }
 
-  private func conditions(_ rejection: GatewayProblem?) -> [Condition] {
-    let invalid = rules.compactMap(\.problem)
-    let rejection = rejection ?? (invalid.count == rules.count ? invalid.first : nil)
+  private func conditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem]) -> [Condition]
+  {
+    var invalid = rules.compactMap(\.problem)
+    let hasOneRoute = records.values.allSatisfy { $0.routes.count == 1 }
+    let hasNoValidRule = invalid.count == rules.count || hasOneRoute && !reported.isEmpty
+    invalid += reported
+    let rejection = rejection ?? (hasNoValidRule ? invalid.first : nil)
     var conditions = [
       Condition("Accepted", unless: rejection), Condition("ResolvedRefs", unless: unresolved),
     ]
@@ -95,8 +100,9 @@ struct RoutePlan {
     }
   }
 
+  /// Adds the routes to the records, and returns the problems that the nodes report for them.
   private mutating func attach(to gateway: Gateway, through parent: JSONValue)
-    throws(GatewayProblem)
+    throws(GatewayProblem) -> [GatewayProblem]
   {
     // A Gateway shares the hosts of its namespace with the routes that it allows.
     let users = [key.namespace, gateway.object.meta.namespace]
@@ -108,7 +114,10 @@ struct RoutePlan {
           throw GatewayProblem("HostReserved", objection)
         }
         if HostScope.isPattern(host) { record.policy.scope = reservations.scope(of: users) }
-        let routes = rules.flatMap { $0.routes(host: host, on: listener) }
+        var routes = rules.flatMap { $0.routes(host: host, on: listener) }
+        for index in routes.indices {
+          routes[index].gateway = "\(users[1])/\(gateway.object.meta.name)"
+        }
         bytes += IngressRecord(seniority: 0, routes: routes).json.bytes.count
         guard bytes <= NodeRecords.bytesMax else {
           throw GatewayProblem(
@@ -118,7 +127,7 @@ struct RoutePlan {
         record.routes += routes
       }
     }
-    guard !record.routes.isEmpty else { return }
+    guard !record.routes.isEmpty else { return [] }
     let nodes = ServingNodes(
       record, named: NodeRecords.name(of: key), of: gateway.gatewayClass, in: view)
     records.merge(nodes.records) { first, second in
@@ -126,6 +135,12 @@ struct RoutePlan {
       merged.routes += second.routes
       merged.policy.scope.entries.merge(second.policy.scope.entries) { $0 && $1 }
       return merged
+    }
+    let reasons: [IngressFault.Reason: String] = [
+      .badPath: "UnsupportedValue", .conflict: "Conflict",
+    ]
+    return nodes.faults.compactMap { fault in
+      reasons[fault.reason].map { GatewayProblem($0, fault.message) }
     }
   }
 }

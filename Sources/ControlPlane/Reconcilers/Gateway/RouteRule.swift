@@ -1,7 +1,6 @@
 import Base
 import JSON
 import NetworkModel
-import Regex
 
 /// The matches and filters of one rule of an HTTPRoute or a GRPCRoute.
 struct RouteRule {
@@ -17,11 +16,8 @@ struct RouteRule {
     let listed = json["matches"]?.array ?? []
     for match in listed.isEmpty ? [[:]] : listed {
       do {
-        matches.append(
-          (
-            try isGRPC ? Self.path(ofMethod: match["method"]) : Self.path(match["path"]),
-            try Self.conditions(match)
-          ))
+        let path = try isGRPC ? Self.path(ofMethod: match["method"]) : Self.path(match["path"])
+        matches.append((path, Self.conditions(match)))
       } catch { problem = error }
     }
     do {
@@ -57,23 +53,22 @@ struct RouteRule {
 
   private static func path(_ json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
     let value = json?["value"]?.string ?? "/"
-    if json?["type"] == "RegularExpression" { return .pattern(try checked(pattern: value)) }
+    if json?["type"] == "RegularExpression" { return .pattern(value) }
     guard value.hasPrefix(bytes: "/") else {
       throw .unsupported("a path that does not start with /")
     }
     return json?["type"] == "Exact" ? .exact(value) : .prefix(value)
   }
 
-  private static func path(ofMethod json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
+  private static func path(ofMethod json: JSONValue?) -> IngressRoute.Match {
     let (service, method) = (json?["service"]?.string, json?["method"]?.string)
     if json?["type"] == "RegularExpression" || service == nil && method != nil {
-      return .pattern(
-        "/(?:\(try checked(pattern: service ?? ".*")))/(?:\(try checked(pattern: method ?? ".*")))")
+      return .pattern("/(?:\(service ?? ".*"))/(?:\(method ?? ".*"))")
     }
     return method.map { .exact("/\(service ?? "")/\($0)") } ?? .prefix("/\(service ?? "")")
   }
 
-  private static func conditions(_ match: JSONValue) throws(GatewayProblem) -> [RouteCondition] {
+  private static func conditions(_ match: JSONValue) -> [RouteCondition] {
     var conditions = match["method"]?.string.map { [RouteCondition(.method, value: $0)] } ?? []
     for (source, field) in [(RouteCondition.Source.header, "headers"), (.query, "queryParams")] {
       var seen: Set<String> = []
@@ -82,18 +77,10 @@ struct RouteRule {
         let name = source == .header ? given.lowercased() : given
         guard seen.insert(name).inserted else { continue }
         let isPattern = entry["type"] == "RegularExpression"
-        conditions.append(
-          RouteCondition(
-            source, name: name, value: isPattern ? try checked(pattern: value) : value,
-            isPattern: isPattern))
+        conditions.append(RouteCondition(source, name: name, value: value, isPattern: isPattern))
       }
     }
     return conditions
-  }
-
-  private static func checked(pattern: String) throws(GatewayProblem) -> String {
-    do { _ = try Pattern(pattern) } catch { throw GatewayProblem("UnsupportedValue", "\(error)") }
-    return pattern
   }
 
   // MARK: - Filters

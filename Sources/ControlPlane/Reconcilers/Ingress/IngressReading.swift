@@ -5,7 +5,6 @@ import NetworkModel
 import ObjectRules
 import Objects
 import ReconcilerKit
-import Regex
 
 /// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
 /// becomes a fault, and leaves the other parts working.
@@ -48,19 +47,44 @@ struct IngressReading {
       for host in hosts { record.routes.append(route(host, .rest, to: fallback)) }
     }
     if nginx.redirectsWWW { addWWWRedirects(to: hosts) }
-    if refusal != nil {
-      // Without these routes, a shorter path of another Ingress could lead to the same Service.
-      record.policy = IngressPolicy()
-      record.routes = record.routes.map {
-        IngressRoute(host: $0.host, $0.match.literalStart, to: nil)
-      }
-    }
+    let hasAllRules = bytes <= NodeRecords.bytesMax
+    if refusal != nil { blockRoutes() }
     for entry in spec.tls where bytes <= NodeRecords.bytesMax { read(tls: entry, ruleHosts: hosts) }
+    if bytes > NodeRecords.bytesMax || isTooLarge {
+      (record.certificates, faults) = ([], [])
+      if refusal == nil { blockRoutes() }
+      refusal =
+        "its rules, certificates and passwords exceed 512 KiB; split it into several Ingresses"
+      record.routes.removeAll(where: \.isChallenge)
+      if !hasAllRules || isTooLarge { blockHosts(of: rules) }
+    }
     applyReservations()
-    if bytes > NodeRecords.bytesMax || record.json.bytes.count > NodeRecords.bytesMax {
-      record = IngressRecord(seniority: record.seniority, routes: [])
-      faults = []
-      note(.notServed, "its rules and certificates exceed 512 KiB; split it into several Ingresses")
+  }
+
+  private var isTooLarge: Bool { record.json.bytes.count > NodeRecords.bytesMax }
+
+  /// Makes every route fail. Without them, a shorter path of another Ingress could lead to the same
+  /// Service.
+  private mutating func blockRoutes() {
+    record.policy = IngressPolicy()
+    record.routes = record.routes.filter { !$0.isChallenge }.flatMap { route -> [IngressRoute] in
+      var blocked = route
+      (blocked.targets, blocked.filters) = ([.init(nil)], [])
+      guard case .prefix = route.match, route.match.literalStart != route.match else {
+        return [blocked]
+      }
+      // Other ingress controllers read a path such as /admin/* as a wildcard.
+      return [blocked, IngressRoute(host: route.host, route.match.literalStart, to: nil)]
+    }
+  }
+
+  /// Replaces the rules with one route for each of their hosts.
+  private mutating func blockHosts(of rules: [NetworkingV1.IngressRule]) {
+    record.routes.removeAll { $0.match != .rest }
+    for host in Set(rules.filter { $0.http != nil }.map(\.host)).sorted() {
+      var route = IngressRoute(host: host, .prefix("/"), to: nil)
+      route.blocksHost = true
+      record.routes.append(route)
     }
   }
 
@@ -69,7 +93,10 @@ struct IngressReading {
   private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
     let path = entry.path.isEmpty ? "/" : entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
-      return note(.badPath, "ignoring a path longer than \(Self.pathBytesMax) bytes: \(path)")
+      // Nodes treat such a pattern as invalid, and block the paths that begin like it.
+      bytes += path.utf8.count
+      record.routes.append(IngressRoute(host: host, .pattern(path), to: nil))
+      return note(.badPath, "a path longer than \(Self.pathBytesMax) bytes returns 503: \(path)")
     }
     // ingress-nginx does not rewrite a path that equals the target.
     let target = nginx.rewriteTarget == path ? nil : nginx.rewriteTarget
@@ -77,16 +104,15 @@ struct IngressReading {
     var route = route(
       host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: entry.backend)
     if let target { route.filters.append(.rewrite(.template, target)) }
-    if entry.pathType != "Exact", nginx.usesPatterns || target != nil {
-      do {
-        _ = try Pattern(path)
-        route.match = .pattern(path)
-      } catch {
-        note(.badPath, "the path \(path) returns 503: \(error)")
-        route = IngressRoute(host: host, route.match.literalStart, to: nil)
+    let usesPatterns = nginx.usesPatterns || target != nil
+    if entry.pathType != "Exact", usesPatterns {
+      route.match = .pattern(path)
+    } else {
+      route.isLiteralAmongPatterns = usesPatterns
+      route.isStringPrefix = !["Exact", "Prefix"].contains(entry.pathType) && path != "/"
+      if path.contains(where: "*([".contains) {
+        note(.badPath, "the path \(path) is matched literally, not as a pattern")
       }
-    } else if path.contains(where: "*(".contains) {
-      note(.badPath, "the path \(path) is matched literally, not as a pattern")
     }
     record.routes.append(route)
   }
@@ -138,7 +164,9 @@ struct IngressReading {
       record.certificates[index].hosts.removeAll(where: denied.contains)
     }
     if !denied.isEmpty, record.routes.isEmpty { refusal = refusal ?? faults.last?.message }
-    if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest }) {
+    if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest })
+      || record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern)
+    {
       record.policy.scope = reservations.scope(of: [namespace])
     }
   }
@@ -187,6 +215,7 @@ struct IngressReading {
       record.policy.users = try IngressSecret(key, in: view).users(isMap: isMap)
     }
     if let url = nginx.authServer, let service = ObjectKey(serviceHost: url.host, from: namespace) {
+      try AuthServiceAccess.check(service, from: namespace, in: view)
       record.policy.authBackend = try resolver.resolve(
         service, port: .int(Int32(url.effectivePort ?? 80)),
         scheme: url.scheme == "https" ? .https : nil)

@@ -17,7 +17,7 @@ public struct IngressReconciler: Reconciler {
   public let electsLeader = true
   public let collections: [Collection] = [
     .objects(.ingress), .objects(IngressClasses.kind), .objects(.service), .objects(.secret),
-    .objects(.namespace), .objects(.node), .nodes,
+    .objects(.namespace), .objects(.networkPolicy), .objects(.node), .nodes,
   ]
 
   public init() {}
@@ -30,6 +30,8 @@ public struct IngressReconciler: Reconciler {
     case .object(let key)? where key.kind == .ingress: return [.object(key)]
     case .object(let key)? where key.kind == IngressClasses.kind:
       return view.objects(.ingress).map { .key($0.key) }
+    case .object(let key)? where key.kind == .networkPolicy:
+      return AuthServiceAccess.ingresses(affectedBy: old, new, in: view)
     case .object(let key)? where key.kind == .node && new == nil:
       return affected + [.key(.actualIngress(key.name))]
     case .desiredIngress(let node, _)?, .actualIngress(let node)?:

@@ -7,6 +7,7 @@ import NodeNetworkCore
 /// rules and certificates. It blocks.
 struct HAProxyDriver: Sendable {
   let haproxy: HAProxy
+  private let clusterRanges: [IPRange]
   private var certificates: CertificateShelf
   private var merged: Merged?
   private var running: Running?
@@ -21,10 +22,12 @@ struct HAProxyDriver: Sendable {
     let pid: Int32
     let table: RouteTable
     var endpoints: BackendEndpoints
+    /// The invalid patterns, by record. Nil until haproxy has listed them.
+    var patternFaults: [String: [IngressFault]]?
   }
 
-  init(_ haproxy: HAProxy) {
-    self.haproxy = haproxy
+  init(_ haproxy: HAProxy, clusterRanges: [IPRange]) {
+    (self.haproxy, self.clusterRanges) = (haproxy, clusterRanges)
     certificates = CertificateShelf(haproxy)
   }
 
@@ -38,7 +41,7 @@ struct HAProxyDriver: Sendable {
   mutating func carryOut(_ order: IngressCore.Order) -> IngressCore.Event {
     do {
       guard !order.records.isEmpty else {
-        self = HAProxyDriver(haproxy)
+        self = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
         try haproxy.remove()
         return .served(faults: [:])
       }
@@ -64,6 +67,19 @@ struct HAProxyDriver: Sendable {
           throw failure
         }
       }
+    }
+    let invalid = try running?.patternFaults ?? patternFaults()
+    running?.patternFaults = invalid
+    return faults.merging(invalid, uniquingKeysWith: +)
+  }
+
+  /// haproxy validates the patterns, because it is the one that matches them.
+  private func patternFaults() throws -> [String: [IngressFault]] {
+    var faults: [String: [IngressFault]] = [:]
+    for line in try haproxy.ask(HAProxyFiles.patternsCommand).split(byte: "\n") {
+      guard let (record, message) = line.split(atFirst: " ") else { continue }
+      faults[String(record), default: []].append(
+        IngressFault(.badPath, "\(message); the requests that it might match return 503"))
     }
     return faults
   }
@@ -97,9 +113,9 @@ struct HAProxyDriver: Sendable {
 
   private mutating func reload(_ table: RouteTable, _ endpoints: BackendEndpoints) throws {
     let hasIPv6 = IPStack.families.contains(.v6)
-    for (name, text) in HAProxyFiles(table, endpoints: endpoints, hasIPv6: hasIPv6).all {
-      try Files.replace(haproxy.path(name), with: Bytes(text))
-    }
+    let files = HAProxyFiles(
+      table, endpoints: endpoints, hasIPv6: hasIPv6, clusterRanges: clusterRanges)
+    for (name, text) in files.all { try Files.replace(haproxy.path(name), with: Bytes(text)) }
     let used = table.backends
     running = Running(
       pid: try haproxy.start(logsAccess: table.logsAccess), table: table,

@@ -1,4 +1,4 @@
-import Base
+public import Base
 public import EventLoop
 public import Linux
 public import NodeNetworkCore
@@ -14,19 +14,26 @@ public final class IngressServer {
   /// haproxy's start takes long enough to hold up Services, so another thread waits for it.
   private let worker: WorkerPool
   private let followed: (Int64) -> Void
+  private let passwords: PasswordServer
   private var driver: HAProxyDriver
   private var watcher: ProcessWatcher?
 
   /// `followed` hears up to which revision haproxy has dropped the endpoints that have left.
   public init(
-    node: String, client: StoreClient, loop: EventLoop, logger: Logger,
+    node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
     followed: @escaping (Int64) -> Void
   ) throws(Errno) {
     let host = CoreHost(IngressCore(node: node, entropy: Machine.randomWord()), on: loop)
     (self.loop, self.logger, self.host, self.followed) = (loop, logger, host, followed)
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     worker = try WorkerPool(threads: 1)
-    driver = HAProxyDriver(try HAProxy())
+    let haproxy = try HAProxy()
+    driver = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
+    passwords = PasswordServer(at: haproxy.path(HAProxyFiles.proxySocket), loop: loop) {
+      host.take(.overloaded(record: $0, $1))
+    }
+    // The haproxy of an earlier proxy needs the server even while the store is unavailable.
+    servePasswords()
     host.carryOut { [weak self] in self?.perform($0) }
     host.take(.start)
   }
@@ -40,7 +47,14 @@ public final class IngressServer {
   public func close() {
     host.close()
     caller.close()
+    passwords.close()
     watcher?.cancel()
+  }
+
+  private func servePasswords() {
+    do { try passwords.listen() } catch {
+      logger.warn("cannot check passwords; requests that need one return 503", ["reason": error])
+    }
   }
 
   private func perform(_ effect: IngressCore.Effect) {
@@ -68,6 +82,7 @@ public final class IngressServer {
 
   private func goOn(with next: HAProxyDriver) {
     let former = exchange(&driver, with: next).pid
+    servePasswords()
     guard let pid = driver.pid else { return }
     if pid != former {
       logger.info("haproxy is running", ["pid": pid, "folder": driver.haproxy.folder])

@@ -1,38 +1,48 @@
-import Base
+public import Base
 import NetworkModel
 
 /// The files from which haproxy 2.6 or later serves a `RouteTable`. They name each other relative
 /// to their directory. Routes and filters are data for a fixed Lua script, in `Scripts/`. Only
-/// validated names, numbers and password hashes appear in the configuration.
+/// validated names and numbers appear in the configuration.
 public struct HAProxyFiles {
   private let table: RouteTable
   private let endpoints: BackendEndpoints
   private let hasIPv6: Bool
+  private let clusterRanges: [IPRange]
 
   public static let configurationName = "haproxy.cfg"
   /// This certificate is shown where no Ingress has one.
   public static let fallbackCertificate = "fallback.pem"
   /// haproxy uses this directory as its root. It contains only sockets.
   public static let jail = "jail"
+  /// The socket through which the script has passwords checked.
+  public static let proxySocket = "\(jail)/proxy.sock"
+  /// The command that prints a record's name and a message for each invalid pattern.
+  public static let patternsCommand = "show invalid-patterns"
   /// This variable of the environment names the socket at which haproxy takes commands.
   public static let socketVariable = "ADMIN_SOCKET"
   /// So many of the longest names fit into a line of haproxy's list of certificates.
   private static let exceptionsMax = 250
 
-  public init(_ table: RouteTable, endpoints: BackendEndpoints, hasIPv6: Bool) {
+  /// `clusterRanges` are the ranges of pod and Service IPs.
+  public init(
+    _ table: RouteTable, endpoints: BackendEndpoints, hasIPv6: Bool, clusterRanges: [IPRange]
+  ) {
     (self.table, self.endpoints, self.hasIPv6) = (table, endpoints, hasIPv6)
+    self.clusterRanges = clusterRanges
   }
 
   public var all: [(name: String, text: String)] {
     var sections = [
-      Self.settings, "defaults\n" + Self.defaults, passwords, listeners, Self.routing,
-      Self.ownBackends,
+      Self.settings, "defaults\n" + Self.defaults, listeners, Self.routing, Self.ownBackends,
     ]
     if table.usesExternalAuth { sections.append(Self.authentication) }
+    let internalRanges: String = clusterRanges.map { "\($0)\n" }.joined()
     sections += backends
     let proxies: String = table.trustedProxies.map { "\($0)\n" }.joined()
     let generated: [(name: String, text: String)] = [
-      ("table.lua", "return \(LuaLiteral.text(of: table.scriptData))\n"), ("hosts.map", hosts),
+      ("cluster.list", internalRanges),
+      ("data.lua", "return \(LuaLiteral.text(of: table.scriptData))\n"), ("hosts.map", hosts),
       ("proxies.list", proxies), ("certificates.list", certificates),
       (Self.configurationName, sections.joined(separator: "\n\n") + "\n"),
     ]
@@ -167,20 +177,17 @@ public struct HAProxyFiles {
       http-request return status 502 if !{ var(txn.address) -m ip 0.0.0.0/0 }
       # The author of an Ingress must not reach services that only the node itself may use.
       http-request return status 502 if { var(txn.address) -m ip 0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 }
+      # Connections from the node to its pods would bypass their NetworkPolicies.
+      http-request return status 502 if { var(txn.address) -m ip -f cluster.list }
       http-request set-dst var(txn.address)
       http-request set-dst-port var(txn.port)
+      http-request return status 502 if { dst_is_local } { dst_port 30000:32767 }
       no option redispatch
       retries 0
       use-server plain if { var(txn.backend) -m str http }
       server plain 0.0.0.0:0 weight 0
       server tls 0.0.0.0:0 ssl sni var(txn.sni) verify required ca-file @system-ca
     """#
-
-  /// The hashes that only crypt(3) can check. Each user is named after its hash.
-  private var passwords: String {
-    let users = table.passwordHashes.map { "\n  user \(Hex.encode(Bytes($0))) password '\($0)'" }
-    return "userlist passwords" + users.joined()
-  }
 
   private var backends: [String] {
     let defaults = """

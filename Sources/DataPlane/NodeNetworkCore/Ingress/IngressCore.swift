@@ -9,9 +9,13 @@ public import NetworkModel
 ///                                          +----- pause -----+------------------+
 ///
 /// One order is under way at a time, so a burst of changes costs two reloads. None is given before
-/// both lists are there: until then the haproxy of an earlier proxy goes on serving.
+/// both lists are there: until then the haproxy of an earlier proxy goes on serving. Reloads take
+/// CPU time and eventually end all namespaces' old connections, so each has a budget for them.
 public struct IngressCore: Core, Sendable {
   private var store: IngressExchange
+  /// The records to serve. They are older than the store's while a namespace waits for its budget.
+  private var accepted: (records: [String: IngressRecord], revision: Int64) = ([:], 0)
+  private var reloads = RateBudget(interval: .seconds(5), burst: 32)
   private var endpoints = EndpointIndex()
   /// The revision of the last batch; nil before the first.
   private var networkRevision: Int64?
@@ -36,6 +40,8 @@ public struct IngressCore: Core, Sendable {
     case failed(reason: String)
     /// The newest process of haproxy has ended.
     case ended
+    /// Requests for a record were refused, because its namespace has exceeded a budget.
+    case overloaded(record: String, IngressFault)
   }
 
   public enum Effect: Hashable, Sendable {
@@ -51,6 +57,7 @@ public struct IngressCore: Core, Sendable {
   /// This keeps a haproxy that ends right after each start from taking a whole processor.
   private static let restartPause = Duration.milliseconds(100)
   private static let portRetryInterval = Duration.seconds(5)
+  private static let overloadReportDuration = Duration.seconds(60)
 
   public init(node: String, entropy: UInt64) {
     random = PRNG(seed: entropy)
@@ -58,22 +65,35 @@ public struct IngressCore: Core, Sendable {
   }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
-    let (now, known) = (moment.instant, store.revision)
+    let now = moment.instant
     for event in events { take(event, now: now, &effects) }
-    if store.revision != known {
-      endpoints.follow(Set(store.records.values.flatMap(\.backends)))
-      due = now
-    }
+    if store.revision != accepted.revision, underWay == nil { acceptChanges(now: now, &effects) }
     if store.records.isEmpty { store.report = nil }
     store.proceed(now: now, &effects)
     if let time = store.nextDue { effects.append(.wake(time)) }
     guard underWay == nil, let networkRevision else { return }
     if let time = due, time <= now {
-      (due, underWay) = (nil, (store.revision, networkRevision))
-      return effects.append(.serve(Order(records: store.records, endpoints: endpoints.chosen)))
+      (due, underWay) = (nil, (accepted.revision, networkRevision))
+      return effects.append(.serve(Order(records: accepted.records, endpoints: endpoints.chosen)))
     }
     announce(networkRevision, &effects)
     if let due { effects.append(.wake(due)) }
+  }
+
+  /// Accepts all changes if one of their namespaces has a reload left, or if no other is served.
+  private mutating func acceptChanges(now: Instant, _ effects: inout [Effect]) {
+    let namespaces = Set(store.changedNames.map(IngressRecord.namespace))
+    if namespaces.count(where: { reloads.take(for: $0, at: now) }) == 0,
+      accepted.records.keys.map(IngressRecord.namespace).contains(where: {
+        !namespaces.contains($0)
+      }),
+      let delay = namespaces.map({ reloads.delay(of: $0, at: now) }).min()
+    {
+      for name in store.changedNames { report(.reloadOverload, for: name, now: now) }
+      return effects.append(.wake(now + delay))
+    }
+    (accepted, store.changedNames, due) = ((store.records, store.revision), [], now)
+    endpoints.follow(Set(store.records.values.flatMap(\.backends)))
   }
 
   private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
@@ -89,7 +109,7 @@ public struct IngressCore: Core, Sendable {
       finishOrder(&effects)
       store.report?.faults = faults
       if faults.values.joined().contains(where: { $0.reason == .portUnavailable }) {
-        due = due ?? now + Self.portRetryInterval
+        setDue(by: now + Self.portRetryInterval)
       }
     case .failed(let reason):
       if reason != store.report?.failure {
@@ -97,12 +117,24 @@ public struct IngressCore: Core, Sendable {
         effects.append(.note(Note(isWarning: true, text: "cannot serve Ingresses", fields: fields)))
       }
       failures += 1
-      due = due ?? now + Backoff.ofCalls.delay(afterFailures: failures, random: &random)
+      let delay = Backoff.ofCalls.delay(afterFailures: failures, random: &random)
+      setDue(by: now + delay)
       finishOrder(&effects)
       store.report?.failure = reason
-    case .ended: due = due ?? now + Self.restartPause
+    case .ended: setDue(by: now + Self.restartPause)
+    case .overloaded(let record, let fault): report(fault, for: record, now: now)
     }
   }
+
+  private mutating func report(_ overload: IngressFault, for record: String, now: Instant) {
+    guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
+    else { return }
+    store.report?.faults[record, default: []].insert(overload, at: 0)
+    // The next order replaces the report, and so removes the fault.
+    setDue(by: now + Self.overloadReportDuration)
+  }
+
+  private mutating func setDue(by time: Instant) { due = min(due ?? time, time) }
 
   private mutating func finishOrder(_ effects: inout [Effect]) {
     guard let order = underWay.take() else { preconditionFailure("no order") }
@@ -115,4 +147,11 @@ public struct IngressCore: Core, Sendable {
     announced = revision
     effects.append(.followed(revision: revision))
   }
+}
+
+extension IngressFault {
+  fileprivate static let reloadOverload = IngressFault(
+    .overloaded,
+    "changes take effect with a delay of up to 5 s, because the Ingresses and routes of this "
+      + "namespace change too often")
 }

@@ -9,6 +9,8 @@ struct IngressExchange: Sendable {
   private(set) var records: [String: IngressRecord] = [:]
   /// This is the revision at which `records` last changed; zero until they are listed.
   private(set) var revision: Int64 = 0
+  /// The names of the records that have changed since the caller last emptied this set.
+  var changedNames: Set<String> = []
   /// A node without records has nothing to report.
   var report: IngressReport?
   private var feed: PrefixFeed
@@ -65,7 +67,7 @@ struct IngressExchange: Sendable {
   ) {
     switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
     case .listed(let values):
-      records = [:]
+      changedNames.formUnion(exchange(&records, with: [:]).keys)
       apply(values)
     case .changed(let changes): if !changes.isEmpty { apply(changes) }
     // The proxy's feed tells that the store is away.
@@ -78,6 +80,7 @@ struct IngressExchange: Sendable {
     revision = feed.informer.revision
     for change in changes {
       let name = change.key[feed.informer.prefix.count..<change.key.count].text
+      changedNames.insert(name)
       records[name] = try? change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
     }
   }

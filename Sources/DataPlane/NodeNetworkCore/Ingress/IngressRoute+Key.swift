@@ -25,7 +25,7 @@ extension IngressRoute {
     let counts = RouteCondition.Source.allCases.map { source in
       conditions.count { $0.source == source }
     }
-    return [isChallenge ? 1 : 0, isExact ? 1 : 0, key.utf8.count] + counts
+    return [isChallenge, blocksHost, isExact].map { $0 ? 1 : 0 } + [key.utf8.count] + counts
   }
 
   var title: String {

@@ -2,15 +2,18 @@ import JSON
 import NetworkModel
 
 extension RouteTable {
-  /// The content of `table.lua`, which `Scripts/routes.lua` reads.
+  /// The content of `data.lua`, which the scripts read.
   var scriptData: JSONValue {
     let members = owners.sorted { $0.key < $1.key }.map {
-      JSONObject.Member(name: $0, value: data(of: $1))
+      JSONObject.Member(name: $0, value: data(of: $1, named: $0))
     }
-    return ["owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(data))]
+    return [
+      "owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(data)),
+      "locations": .array(locations.map(\.json)),
+    ]
   }
 
-  private func data(of owner: Owner) -> JSONValue {
+  private func data(of owner: Owner, named name: String) -> JSONValue {
     let policy = owner.policy
     let users = policy.users.sorted { $0.key < $1.key }.map {
       JSONObject.Member(name: $0, value: .string($1.text))
@@ -20,7 +23,9 @@ extension RouteTable {
       "filters": .array(policy.filters.map(\.json)), "users": .object(JSONObject(distinct: users)),
       "auth_backend": policy.authBackend.map { .string($0.name) } ?? .null,
       "scope": policy.scope.json, "log": .bool(policy.logsAccess),
+      "name": .string(name), "namespace": .string(IngressRecord.namespace(ofName: name)),
       "restricted": .bool(policy.restrictsAccess),
+      "restrictions": .array(policy.filters.filter(\.restrictsAccess).map(\.json)),
       "https_port": owner.redirectsToHTTPS ? .string(https) : .null,
     ]
   }
@@ -39,6 +44,7 @@ extension RouteTable {
       "conditions": .array(route.conditions.map(\.json)),
       "filters": .array(route.filters.map(\.json)),
       "targets": .array(targets), "challenge": .bool(route.isChallenge),
+      "blocked": .bool(entry.isBlocked),
     ]
   }
 

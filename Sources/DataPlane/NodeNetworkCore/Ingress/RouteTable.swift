@@ -8,6 +8,8 @@ public struct RouteTable: Equatable, Sendable {
   private(set) var owners: [String: Owner] = [:]
   /// The routes, in their order of precedence within a host.
   private(set) var entries: [Entry] = []
+  /// The locations of the hosts that have a restricted or blocked rule.
+  private(set) var locations: [NginxLocation] = []
   /// The name of each host's certificate file.
   private(set) var certificates: [String: String] = [:]
   private var backendFiles: [IngressRecord.Certificate: String] = [:]
@@ -23,6 +25,23 @@ public struct RouteTable: Equatable, Sendable {
   struct Entry: Equatable {
     let owner: String
     var route: IngressRoute
+    /// Whether the route's requests fail, because it has no backend and no response of its own.
+    let isBlocked: Bool
+
+    init(_ route: IngressRoute, of owner: String, policy: IngressPolicy) {
+      (self.owner, self.route) = (owner, route)
+      isBlocked =
+        route.targets.allSatisfy { $0.backend == nil }
+        && !(policy.filters + route.filters).contains(where: \.alwaysResponds)
+    }
+  }
+
+  /// The requests for which only one route can apply.
+  private struct Claim: Hashable {
+    let host: String
+    let key: String
+    let listener: String?
+    let conditions: Set<RouteCondition>
   }
 
   /// The result of checking a certificate and its key.
@@ -38,7 +57,9 @@ public struct RouteTable: Equatable, Sendable {
   ) {
     let ranked = records.sorted { ($0.value.seniority, $0.key) < ($1.value.seniority, $1.key) }
     ports = ranked.first?.value.ports ?? IngressRecord.Ports()
-    var claims: [String: Entry] = [:]
+    var claims: [Claim: Entry] = [:]
+    var ingressRules: [String: [Entry]] = [:]
+    var certificateScopes: [String: HostScope] = [:]
     for (name, record) in ranked {
       owners[name] = Owner(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
       var found = record.policy.upstream.certificates.flatMap { add($0, verdicts[$0]) }
@@ -46,11 +67,25 @@ public struct RouteTable: Equatable, Sendable {
       for listener in record.listeners { found += add(listener, of: name) }
       for var route in record.routes {
         if !canConnect { route.targets = [] }
-        found += add(Entry(owner: name, route: route), claims: &claims)
+        let entry = Entry(route, of: name, policy: record.policy)
+        if route.listener == nil, !route.isChallenge {
+          ingressRules[route.host, default: []].append(entry)
+        }
+        found += add(entry, claims: &claims)
       }
-      for each in record.certificates { found += add(each, verdicts[each]) }
+      for each in record.certificates {
+        let unclaimed = each.hosts.filter { certificates[$0] == nil }
+        found += add(each, verdicts[each])
+        for host in unclaimed { certificateScopes[host] = record.policy.scope }
+      }
       if !found.isEmpty { faults[name] = found }
     }
+    for (_, rules) in ingressRules.sorted(by: { $0.key < $1.key })
+    where rules.contains(where: { $0.isBlocked || owners[$0.owner]?.policy.restrictsAccess == true }
+    ) {
+      locations += NginxLocation.all(of: rules)
+    }
+    keepCertificates(within: certificateScopes)
     // The oldest default backend also serves other hosts, after any that is meant for every host.
     if var oldest = entries.first(where: { $0.route.match == .rest }) {
       oldest.route.host = ""
@@ -62,21 +97,41 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func add(_ entry: Entry, claims: inout [String: Entry]) -> [IngressFault] {
-    // Gateway API allows overlapping routes, and defines their precedence.
-    if entry.route.listener == nil, !entry.route.isChallenge {
-      let key = entry.route.host + entry.route.key
-      if let first = claims[key] {
-        let isSame =
-          first.route.targets == entry.route.targets
-          && first.route.filters == entry.route.filters
-          && owners[first.owner] == owners[entry.owner]
-        return isSame ? [] : [.lost(entry.route.title)]
-      }
-      claims[key] = entry
+  private mutating func add(_ entry: Entry, claims: inout [Claim: Entry]) -> [IngressFault] {
+    let route = entry.route
+    let claim = Claim(
+      host: route.host, key: route.key, listener: route.listener.map(name),
+      conditions: Set(route.conditions))
+    guard !route.isChallenge, !route.blocksHost, let first = claims[claim] else {
+      if !route.isChallenge { claims[claim] = claims[claim] ?? entry }
+      entries.append(entry)
+      return []
     }
+    let isSame =
+      first.route.targets == route.targets && first.route.filters == route.filters
+      && owners[first.owner] == owners[entry.owner]
+    guard route.listener != nil else { return isSame ? [] : [.lost(route.title)] }
+    // Gateway API allows overlapping routes within a Gateway, and defines their precedence.
     entries.append(entry)
-    return []
+    guard !isSame, first.route.gateway != route.gateway else { return [] }
+    let message =
+      "an older route of the Gateway \(first.route.gateway) already has \(route.title); "
+      + "Gateways share the nodes' addresses, so use another host name or port"
+    return [IngressFault(.conflict, message)]
+  }
+
+  /// Gives another certificate to each reserved host that would get the wildcard or default
+  /// certificate of another namespace.
+  private mutating func keepCertificates(within scopes: [String: HostScope]) {
+    let reserved = Set(scopes.values).flatMap(\.entries.keys)
+    guard !reserved.isEmpty else { return }
+    let claimed = certificates
+    for host in Set(reserved + entries.map(\.route.host)) where claimed[host] == nil {
+      let candidates = ["*" + String(host.drop { $0 != "." }), ""].filter { claimed[$0] != nil }
+      let allowed = candidates.first { scopes[$0]?.contains(host) != false }
+      guard allowed != candidates.first, IngressRoute.isHost(host) else { continue }
+      certificates[host] = allowed.flatMap { claimed[$0] } ?? HAProxyFiles.fallbackCertificate
+    }
   }
 
   private mutating func add(_ certificate: IngressRecord.Certificate, _ verdict: Verdict?)
@@ -164,10 +219,6 @@ public struct RouteTable: Equatable, Sendable {
   var usesExternalAuth: Bool { owners.values.contains(where: \.policy.usesExternalAuth) }
 
   var trustedProxies: [IPRange] { Set(owners.values.flatMap(\.policy.trustedProxies)).sorted() }
-
-  var passwordHashes: [String] {
-    Set(owners.values.flatMap(\.policy.users.values).filter { $0.cost > 0 }.map(\.text)).sorted()
-  }
 }
 
 extension IngressFault {

@@ -33,9 +33,7 @@ public struct IngressPolicy: Hashable, Sendable {
 
   public var usesExternalAuth: Bool { filters.contains { $0.name == "external_auth" } }
 
-  public var restrictsAccess: Bool {
-    usesExternalAuth || filters.contains { $0.name == "clients" || $0.name == "basic_auth" }
-  }
+  public var restrictsAccess: Bool { filters.contains(where: \.restrictsAccess) }
 
   init(_ json: JSONValue) {
     filters = json.list("filters").map(RouteFilter.init)

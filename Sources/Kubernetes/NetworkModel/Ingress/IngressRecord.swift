@@ -63,6 +63,12 @@ public struct IngressRecord: Hashable, Sendable {
     (self.seniority, self.routes) = (seniority, routes)
   }
 
+  /// Returns the namespace in a record's name, which is `[<plural>_]<namespace>.<name>`.
+  public static func namespace(ofName name: String) -> String {
+    let start = name.split(atFirst: ".")?.before ?? name[...]
+    return String(start.split(atFirst: "_")?.after ?? start)
+  }
+
   /// Reads a stored record, and leaves out its invalid parts.
   public init(_ json: JSONValue) {
     seniority = json["seniority"]?.int64 ?? .max

@@ -63,7 +63,17 @@ public struct IngressFault: Error, Hashable, Sendable {
     case portUnavailable = "PortUnavailable"
     case hostReserved = "HostReserved"
     case ignoredAnnotation = "IgnoredAnnotation"
+    case overloaded = "Overloaded"
   }
+
+  public static let passwordOverload = IngressFault(
+    .overloaded,
+    "requests returned 503, because too many password checks of this namespace were waiting; "
+      + "use cheaper password hashes, or allowlist-source-range")
+  public static let patternOverload = IngressFault(
+    .overloaded,
+    "requests returned 503, because the regular expressions of this namespace took too long; "
+      + "use fewer or simpler ones")
 
   private static let messageBytesMax = 600
 

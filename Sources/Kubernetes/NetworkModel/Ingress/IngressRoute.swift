@@ -18,6 +18,14 @@ public struct IngressRoute: Hashable, Sendable {
   public var filters: [RouteFilter] = []
   /// The hosts that belong to more specific listeners of the same Gateway.
   public var scope = HostScope()
+  /// The Gateway, as `namespace/name`, or an empty string.
+  public var gateway = ""
+  /// Whether ingress-nginx would match the prefix as a string, instead of by path segments.
+  public var isStringPrefix = false
+  /// Whether the rule is literal, although its Ingress uses regular expressions.
+  public var isLiteralAmongPatterns = false
+  /// Whether the route takes all requests for its host, in place of rules that are too large.
+  public var blocksHost = false
 
   public enum Match: Hashable, Sendable {
     case exact(String)
@@ -97,6 +105,11 @@ public struct IngressRoute: Hashable, Sendable {
   /// Whether the route responds to ACME challenges. The record's policy does not apply to it.
   public var isChallenge: Bool { filters.first?.name == "acme_challenge" }
 
+  /// Whether ingress-nginx would read all paths of the host as regular expressions.
+  public var makesHostRegex: Bool {
+    if case .pattern = match { true } else { isLiteralAmongPatterns }
+  }
+
   init?(_ json: JSONValue) {
     guard let host = json["host"]?.string, Self.isHost(host) else { return nil }
     let literal = json["exact"]?.string.map(Match.exact) ?? json["prefix"]?.string.map(Match.prefix)
@@ -112,6 +125,9 @@ public struct IngressRoute: Hashable, Sendable {
     conditions = json.list("conditions").map(RouteCondition.init)
     filters = json.list("filters").map(RouteFilter.init)
     scope = HostScope(json["scope"])
+    gateway = json["gateway"]?.string ?? ""
+    (isStringPrefix, blocksHost) = (json["stringPrefix"] == true, json["blocksHost"] == true)
+    isLiteralAmongPatterns = json["amongPatterns"] == true
   }
 
   /// Earlier releases read only `host`, `exact`, `prefix` and `backend`.
@@ -123,7 +139,7 @@ public struct IngressRoute: Hashable, Sendable {
     case .prefix(let path): json["prefix"] = .string(path)
     case .pattern(let text):
       (json["pattern"], json["prefix"]) = (.string(text), .string(text))
-      if isRestricted, case .prefix(let path) = match.literalStart {
+      if isRestricted || targets == [Target(nil)], case .prefix(let path) = match.literalStart {
         json["prefix"] = .string(path)
       }
     case .rest: break
@@ -139,6 +155,10 @@ public struct IngressRoute: Hashable, Sendable {
     if !conditions.isEmpty { json["conditions"] = .array(conditions.map(\.json)) }
     if !filters.isEmpty { json["filters"] = .array(filters.map(\.json)) }
     if !scope.entries.isEmpty { json["scope"] = scope.json }
+    if !gateway.isEmpty { json["gateway"] = .string(gateway) }
+    if isStringPrefix { json["stringPrefix"] = true }
+    if isLiteralAmongPatterns { json["amongPatterns"] = true }
+    if blocksHost { json["blocksHost"] = true }
     return .object(json)
   }
 

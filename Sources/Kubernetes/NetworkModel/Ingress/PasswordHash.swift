@@ -3,13 +3,13 @@ import Base
 /// A password hash as `htpasswd` or `openssl passwd` writes it.
 public struct PasswordHash: Hashable, Sendable {
   public let text: String
-  /// The approximate milliseconds that crypt(3) needs; 0 for the formats that it does not have.
+  /// The approximate milliseconds that one check takes; 0 for the formats of Apache.
   public let cost: Int
 
   private static let alphabet = Set(
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789./+=$".utf8)
 
-  /// Returns nil for an unknown format, and for a cost that would block haproxy.
+  /// Returns nil for an unknown format, and for a cost of more than about 250 ms.
   public init?(_ text: String) {
     self.text = text
     let digest = text.removingPrefix("{SHA}")

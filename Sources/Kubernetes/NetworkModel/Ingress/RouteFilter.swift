@@ -19,6 +19,13 @@ public struct RouteFilter: Hashable, Sendable {
 
   public var name: String { json[0]?.string ?? "" }
 
+  public var restrictsAccess: Bool { ["clients", "basic_auth", "external_auth"].contains(name) }
+
+  /// Whether the filter responds to every request, so that the route needs no backend.
+  public var alwaysResponds: Bool {
+    name == "acme_challenge" || name == "redirect" && json[1]?["path"]?.string == nil
+  }
+
   // MARK: - Access
 
   /// Responds with 403 to the clients outside of the ranges, or to those inside them.

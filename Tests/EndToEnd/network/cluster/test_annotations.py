@@ -47,7 +47,7 @@ class Upload(web.Echo):
         self.rfile.read()
 
 
-class Annotations(IngressCase):
+class AnnotationCase(IngressCase):
     def annotated(self, name, *rules, waits=True, **annotations):
         self.ingress(name, *rules, waits=waits,
                      annotations={NGINX + key.replace("_", "-"): value for key, value in annotations.items()})
@@ -57,6 +57,8 @@ class Annotations(IngressCase):
             browser.result = browser.ask(path, **options)
             return browser
 
+
+class Annotations(AnnotationCase):
     def redirect(self, host, path="/"):
         response = self.request(host, path)
         return response.result, response.answer.getheader("Location")

@@ -119,6 +119,17 @@ class Gateways(GatewayCase):
         self.await_results({"eu.shop.test /c": "a"})
         self.await_results({"side.test /": REFUSED}, port=8080)
 
+    def test_a_route_that_loses_to_another_gateway_reports_the_conflict(self):
+        for name in "edge", "second":
+            self.gateway(name=name)
+        first = self.route("first", to("a"))
+        self.await_status(first, "Accepted True Accepted")
+        second = self.put("HTTPRoute", "second", {"parentRefs": [{"name": "second"}], "rules": [to("b")]})
+        self.await_status(second, "Accepted False Conflict")
+        self.delete("first", "httproutes")
+        self.await_status(second, "Accepted True Accepted")
+        self.await_answer("b", "any.test")
+
     def test_filters(self):
         text = "%[src] $host \"' \\"
         headers = {"set": pairs(a=text), "add": pairs(b="2"), "remove": ["C", "Seen-Not"]}

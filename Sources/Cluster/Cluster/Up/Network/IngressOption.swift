@@ -57,6 +57,9 @@ struct IngressOption {
     }
     await access.client.close()
     guard let selector else { return steps.done("ingress", "off") }
+    let annotations: JSONValue = [IngressClasses.nodeSelector: .string(selector)]
+    let sample = JSONObject([.init(name: "metadata", value: ["annotations": annotations])])
+    if let warning = IngressClasses.warning(for: sample) { complain("Warning: \(warning)") }
     let nodes = selector.isEmpty ? "every node" : "the nodes with \(selector)"
     steps.done(
       "ingress", "IngressClass \(Self.key.name), on \(nodes); requires the haproxy package")

@@ -48,7 +48,11 @@ public final class ProxyProcess {
     host.core.crashContext.reportCrashes()
     caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
     ingress = try client.map {
-      try IngressServer(node: settings.node, client: $0, loop: loop, logger: logger) {
+      try IngressServer(
+        node: settings.node,
+        clusterRanges: settings.networks.flatMap { [$0.clusterRange, $0.serviceRange] },
+        client: $0, loop: loop, logger: logger
+      ) {
         host.take(.ingressFollowed(revision: $0))
       }
     }

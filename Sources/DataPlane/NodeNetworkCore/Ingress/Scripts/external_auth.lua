@@ -10,7 +10,7 @@ local function subrequest(request, settings)
   local host, port = authority:match("^([^:]*):?(%d*)$")
   local own = {
     host = authority, connection = "close",
-    ["keelson-backend"] = request.route.owner.auth_backend or scheme, ["keelson-host"] = host,
+    ["keelson-backend"] = request.owner.auth_backend or scheme, ["keelson-host"] = host,
     ["keelson-port"] = port ~= "" and port or scheme == "http" and "80" or "443",
     ["x-original-url"] = request:expand("$scheme://$http_host$request_uri"),
     ["x-original-method"] = request:method(), ["x-forwarded-method"] = request:method(),

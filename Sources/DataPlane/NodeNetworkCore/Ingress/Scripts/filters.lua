@@ -54,7 +54,7 @@ end
 
 -- Returns the whole match and its groups. Regex.match would stop at the first unmatched group.
 local function groups_of(request)
-  local pattern, groups = "(?i)^(?:" .. request.route.key:sub(2) .. ").*", {}
+  local pattern, groups = "(?i)^" .. request.route.regex.body .. ".*", {}
   local text = request.txn.c:regsub(request.path, pattern, [[\0 \1 \2 \3 \4 \5 \6 \7 \8 \9 ]])
   for group in text:gmatch("(%S*) ") do groups[#groups + 1] = group end
   return groups

@@ -16,9 +16,14 @@ function Request.new(txn)
   local target = txn.f:pathq() or "/"
   local path, query = target:match("^([^?]*)(.*)")
   return setmetatable({
-    txn = txn, target = target, path = path, query = query, response_edits = {},
+    txn = txn, target = target, path = path, query = query, response_edits = {}, steps = 0,
     host = txn:get_var("txn.host") or "", listener = txn:get_var("txn.listener"),
   }, Request)
+end
+
+-- Returns the path as the most lenient backends read it.
+function Request:clean_path()
+  return (Request.decode(self.path):gsub(";[^/]*", ""):gsub("[/\\]+", "/"))
 end
 
 -- Returns the headers as they were before any filter. Each has a list of values that starts at 0.

@@ -2,6 +2,7 @@
 
 local Request = require("request")
 local filters = require("filters")
+local locations = require("locations")
 local routes = require("routes")
 require("body_limit")
 
@@ -22,20 +23,37 @@ local function choose_backend(route)
   end
 end
 
+-- Applies an owner's HTTPS redirect, and a list of its filters.
+local function apply(owner, list, request)
+  if owner.https_port and request.listener == "http" then
+    return {308, {location = request:expand("https://$host" .. owner.https_port .. "$request_uri")}}
+  end
+  request.owner = owner
+  return run(list, request)
+end
+
+local function apply_nginx_restrictions(request, route)
+  local found = locations.find(request, route)
+  if request.has_failed then return {503} end
+  for _, location in ipairs(found) do
+    local owner = location.owner
+    local response = location.blocked and {503} or apply(owner, owner.restrictions, request)
+    if response then return response end
+  end
+end
+
 local function handle(request)
   if #request.host > 255 then return {400} end
   local route = routes.find(request, request.path)
   local bypassed = routes.find_bypassed(request, route)
+  request.route = route
+  if route and route.owner.log then request:log() end
+  if request.has_failed then return {503} end
   if bypassed then return {bypassed.blocked and 503 or 400} end
   if not route then return {404, body = "No Ingress matches.\n"} end
-  request.route = route
-  local owner = route.owner
-  if owner.log then request:log() end
   if route.challenge then return run(route.filters, request) end
-  if owner.https_port and request.listener == "http" then
-    return {308, {location = request:expand("https://$host" .. owner.https_port .. "$request_uri")}}
-  end
-  local response = run(owner.filters, request) or run(route.filters, request)
+  local response = apply_nginx_restrictions(request, route)
+    or apply(route.owner, route.owner.filters, request) or run(route.filters, request)
   if response then return response end
   local backend = choose_backend(route)
   if backend then return request:forward(backend) end
@@ -48,6 +66,17 @@ core.register_action("route", {"http-req"}, function(txn)
   local request = Request.new(txn)
   local response = handle(request)
   if response then request:respond(response[1], response[2], response.body) end
+end)
+
+core.register_cli({"show", "invalid-patterns"}, "list the invalid patterns", function(applet)
+  for _, pattern in ipairs(routes.patterns) do
+    local message = not pattern.is_plain and pattern:error()
+    if message then
+      local line = ("%s the pattern %s is invalid: %s"):format(
+        pattern.owner.name, pattern.text:sub(1, 200), message:sub(1, 200))
+      applet:send(line:gsub("%c", " ") .. "\n")
+    end
+  end
 end)
 
 core.register_action("edit_response", {"http-res"}, function(txn)

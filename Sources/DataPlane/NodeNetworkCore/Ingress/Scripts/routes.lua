@@ -1,17 +1,17 @@
 -- Finds the route of a request. See IngressRoute+Key.swift for the keys.
 
+local Pattern = require("pattern")
 local Request = require("request")
-local data = dofile("table.lua")
+local data = require("data")
 
-local routes = {}
+local routes = {patterns = {}}
 -- For each host: its routes by key, its regular expressions, and the length of its longest key.
 local sites = {}
 
--- The limit keeps backtracking in one user's pattern from delaying the requests of others.
-local function compile(pattern, is_whole)
-  local text = "(*LIMIT_MATCH=200000)^(?:" .. pattern .. (is_whole and ")$" or ")")
-  local is_valid, regex = Regex.new(text, is_whole)
-  return is_valid and regex
+local function add_pattern(text, route)
+  local pattern = Pattern.new(text, route.listener and "whole" or "start", route.owner)
+  table.insert(routes.patterns, pattern)
+  return pattern
 end
 
 for rank, route in ipairs(data.routes) do
@@ -20,12 +20,11 @@ for rank, route in ipairs(data.routes) do
   route.rank, route.owner, route.weight = rank, data.owners[route.name], 0
   for _, target in ipairs(route.targets) do route.weight = route.weight + target.weight end
   for _, condition in ipairs(route.conditions) do
-    condition.regex = condition.pattern and compile(condition.pattern, true)
+    condition.regex = condition.pattern and add_pattern(condition.pattern, route)
   end
-  route.blocked = not route.filters[1] and not (route.targets[1] and route.targets[1].backend)
   if route.key:sub(1, 1) == "~" then
-    route.regex = compile(route.key:sub(2), route.listener ~= nil)
-    if route.regex then table.insert(site.patterns, route) end
+    route.regex = add_pattern(route.key:sub(2), route)
+    table.insert(site.patterns, route)
   else
     site.keys[route.key] = site.keys[route.key] or {}
     table.insert(site.keys[route.key], route)
@@ -51,7 +50,8 @@ end
 
 local sources = {method = Request.method, header = Request.header, query = Request.parameter}
 
-local function matches(route, request, path)
+-- Returns whether a route or a location applies to the request's listener and host.
+function routes.serves(route, request)
   if route.listener then
     if route.listener ~= request.listener then return false end
   elseif request.listener ~= "http" and request.listener ~= "https" then
@@ -59,15 +59,21 @@ local function matches(route, request, path)
   elseif route.host:sub(1, 1) == "*" and route.host ~= request.hosts[2] then
     return false -- The wildcard of an Ingress matches only one label.
   end
+  return is_in_scope(route.owner.scope, request.hosts)
+end
+
+local function matches(route, request, path)
+  if not routes.serves(route, request) or not is_in_scope(route.scope, request.hosts) then
+    return false
+  end
+  if route.regex and not route.regex:matches(request, path) then return false end
   for _, condition in ipairs(route.conditions) do
-    local value = sources[condition.source](request, condition.name)
-    if not value then return false end
-    if value ~= condition.value and not (condition.regex and condition.regex:exec(value)) then
+    local value, regex = sources[condition.source](request, condition.name), condition.regex
+    if not value or value ~= condition.value and not (regex and regex:matches(request, value)) then
       return false
     end
   end
-  return is_in_scope(route.scope, request.hosts) and is_in_scope(route.owner.scope, request.hosts)
-    and (not route.regex or route.regex:exec(path))
+  return true
 end
 
 -- Returns the first matching route of the list, unless `best` takes precedence.
@@ -108,8 +114,7 @@ end
 function routes.find_bypassed(request, found)
   local path = request.path
   if not path:find("[%%;\\\128-\255]") and not path:find("//", 1, true) then return nil end
-  local clean = Request.decode(path):gsub(";[^/]*", ""):gsub("[/\\]+", "/")
-  local route = routes.find(request, Request.encode(clean))
+  local route = routes.find(request, Request.encode(request:clean_path()))
   if not route or route == found then return nil end
   local has_same_checks = found and found.owner == route.owner
   return (route.blocked or route.owner.restricted and not has_same_checks) and route

@@ -1,0 +1,42 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// The rule for an `auth-url` that names a Service in another namespace. haproxy connects from the
+/// node, which NetworkPolicies cannot exclude, so an isolated namespace must give its consent.
+enum AuthServiceAccess {
+  /// A Service annotation with the namespaces whose Ingresses may use it, or `*`.
+  private static let annotation = "keelson.dev/allow-auth-url-from"
+
+  static func check(_ service: ObjectKey, from namespace: String, in view: ClusterView)
+    throws(IngressFault)
+  {
+    guard service.namespace != namespace,
+      view.objects(.networkPolicy, in: service.namespace).contains(where: isolatesIngress)
+    else { return }
+    let allowed = (view[service]?.meta.annotations[annotation] ?? "").split(byte: ",")
+    guard !allowed.contains(where: { $0.trimmed == namespace || $0.trimmed == "*" }) else { return }
+    throw IngressFault(
+      .notServed,
+      "auth-url names service/\(service.name) in the namespace \(service.namespace), which has "
+        + "NetworkPolicies; its owner must add \(namespace) to the Service's annotation \(annotation)"
+    )
+  }
+
+  /// Returns the Ingresses for which a change of a NetworkPolicy may change the result.
+  static func ingresses(affectedBy old: StoredObject?, _ new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    guard old.map(isolatesIngress) != new.map(isolatesIngress),
+      let namespace = (new ?? old)?.meta.namespace
+    else { return [] }
+    let users = view.members(of: .ingresses(naming: ObjectKey(.namespace, name: namespace)))
+    return users.map { .key($0.key) }
+  }
+
+  private static func isolatesIngress(_ policy: StoredObject) -> Bool {
+    policy.json["spec"]?["policyTypes"]?.array?.contains("Ingress") ?? true
+  }
+}

@@ -1,0 +1,63 @@
+import Base
+import JSON
+import NetworkModel
+
+/// The `location` block that ingress-nginx would write for a rule.
+///
+/// nginx matches more requests to a rule than Kubernetes specifies. An Ingress that was written for
+/// it must not become less restricted, so its restrictions also apply to those requests.
+struct NginxLocation: Equatable {
+  let owner: String
+  let host: String
+  let kind: Kind
+  let path: String
+  let isBlocked: Bool
+
+  enum Kind: String {
+    case exact, prefix, regex
+    /// A literal path that nginx reads as a regular expression, because another one of its host is.
+    case regexOrPrefix = "regex_or_prefix"
+  }
+
+  /// Returns the locations of one host's rules, in the order in which they are tried. `entries`
+  /// must begin with the oldest.
+  static func all(of entries: [RouteTable.Entry]) -> [NginxLocation] {
+    let usesRegex = entries.contains { $0.route.makesHostRegex }
+    let exactPaths = Set(entries.map(\.route.match))
+    var ranked: [(rank: (Int, ExactString, Int), location: NginxLocation)] = []
+    for entry in entries {
+      let (written, blocks) = blocks(of: entry.route, beside: exactPaths)
+      for (kind, path) in blocks {
+        let location = NginxLocation(
+          owner: entry.owner, host: entry.route.host,
+          kind: usesRegex && kind != .regex ? .regexOrPrefix : kind, path: path,
+          isBlocked: entry.isBlocked)
+        // nginx takes the first regular expression that matches, but the longest prefix.
+        let length = usesRegex ? written.utf8.count : kind == .exact ? .max : path.utf8.count
+        ranked.append(((length, ExactString(written), -ranked.count), location))
+      }
+    }
+    return ranked.sorted { $0.rank > $1.rank }.map(\.location)
+  }
+
+  private static func blocks(of route: IngressRoute, beside others: Set<IngressRoute.Match>)
+    -> (written: String, blocks: [(Kind, String)])
+  {
+    switch route.match {
+    case .rest: return ("", [(.prefix, "")])
+    case .exact(let path): return (path, [(.exact, path)])
+    case .pattern(let path): return (path, [(.regex, path)])
+    case .prefix(let path):
+      if route.isStringPrefix || path == "/" { return (path, [(.prefix, path)]) }
+      let below = (Kind.prefix, path.hasSuffix(bytes: "/") ? path : path + "/")
+      return (path, others.contains(.exact(path)) ? [below] : [below, (.exact, path)])
+    }
+  }
+
+  var json: JSONValue {
+    [
+      "name": .string(owner), "host": .string(host), "kind": .string(kind.rawValue),
+      "path": .string(path), "blocked": .bool(isBlocked),
+    ]
+  }
+}
