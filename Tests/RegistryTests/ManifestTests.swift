@@ -297,6 +297,7 @@ private func deployment(
     #expect(
       ManifestApply.keys(of: reader.manifests) == [
         ObjectKey(.pod, namespace: "default", name: "a"), ObjectKey(.namespace, name: "default"),
+        ObjectKey(.namespace, name: "kube-system"),
         ObjectKey(.pod, namespace: "x", name: "b"), ObjectKey(.namespace, name: "x"),
       ])
     #expect(

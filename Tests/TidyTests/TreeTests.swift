@@ -25,6 +25,29 @@ import Testing
     #expect(table.contains { $0.name == "Raft" && $0.isPure && $0.imports == ["Base"] })
   }
 
+  @Test func `every annotation, label and container variable has a permission`() throws {
+    let table = try #require(sources.first { $0.path.hasSuffix("/ExtensionPermission.swift") })
+    let listed = Set(
+      table.lines.joined(separator: " ").split { " \"".contains($0) }.map(String.init))
+    let name = try NSRegularExpression(
+      pattern:
+        #"([a-z.-]+\.keelson\.dev/)|keelson\.dev/([a-z0-9-]*[a-z0-9])(?![a-z0-9-])|"(KEELSON_[A-Z_]+)""#
+    )
+    var found: Set<String> = []
+    for file in sources where file.path.hasPrefix("Sources/") {
+      let readsContainers = file.path.hasPrefix("Sources/Kubernetes/")
+      for line in file.lines
+      where line.includes("keelson.dev/") || readsContainers && line.includes("KEELSON_") {
+        for match in name.matches(in: line, range: NSRange(line.startIndex..., in: line)) {
+          let groups = (1...3).compactMap { Range(match.range(at: $0), in: line) }
+          found.formUnion(groups.map { String(line[$0]) })
+        }
+      }
+    }
+    #expect(found.isSuperset(of: ["hosts", "swarm.keelson.dev/", "KEELSON_EXEC_ANY_USER"]))
+    #expect(found.subtracting(listed) == [])
+  }
+
   @Test func `imports agree with the manifest's table`() {
     #expect(sources.flatMap { Rules.imports($0, table: table) } == [])
     #expect(Rules.needlessImports(sources, table: table) == [])

@@ -46,8 +46,11 @@ extension ObjectRegistry {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     try PodSecurity.judge(object, attempt, in: view, notes: &notes)
-    try PodSharing.check(object, attempt, in: view)
+    try NamespaceConsent.check(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
+      notes.warnings.append(warning)
+    }
+    if attempt.kind.isIngressOrGatewayClass, let warning = IngressClasses.warning(for: object) {
       notes.warnings.append(warning)
     }
     try chain(attempt, object, in: view, context)?.judge(notes: &notes)
@@ -135,6 +138,12 @@ extension ObjectRegistry {
       groups = ["system:serviceaccounts", "system:serviceaccounts:kube-system"]
     }
     return ["username": .string(name), "groups": .strings(groups + ["system:authenticated"])]
+  }
+}
+
+extension Kind {
+  fileprivate var isIngressOrGatewayClass: Bool {
+    self == IngressClasses.kind || self == GatewayAPI.gatewayClass
   }
 }
 

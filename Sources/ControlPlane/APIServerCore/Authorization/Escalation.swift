@@ -68,11 +68,11 @@ enum Escalation {
     ofNamespace namespace: JSONObject, replacing old: JSONObject?, _ user: UserInfo,
     _ access: AccessRules
   ) -> String? {
-    let name = VolumeRecovery.ownerAnnotation
     let volumes = AccessAttributes.Resource(
       group: "", plural: Kind.persistentVolume.plural, namespace: "", name: "")
-    guard let owner = ObjectMeta(of: namespace).annotations[name],
-      owner != old.flatMap({ ObjectMeta(of: $0).annotations[name] }),
+    let before = old.map { ObjectMeta(of: $0).annotations } ?? [:]
+    let changed = ObjectMeta(of: namespace).annotations.filter { before[$0.key] != $0.value }.keys
+    guard let name = changed.filter({ ExtensionPermission(of: $0) == .createVolumes }).min(),
       access.reason(user, may: AccessAttributes(verb: "create", .resource(volumes))) == nil
     else { return nil }
     return "the annotation \(name) gives access to the deleted volumes of another namespace, and "

@@ -144,6 +144,13 @@ struct NodeRestriction {
         throw refusal(.node, name, "node \"\(node)\" is not allowed to modify ownerReferences")
       }
     }
+    let annotations = [json, old ?? JSONObject()].map { ObjectMeta(of: $0).annotations }
+    for key in annotations.flatMap(\.keys).sorted()
+    where annotations[0][key] != annotations[1][key]
+      && ExtensionPermission(of: key) == .clusterObject
+    {
+      throw refusal(.node, name, "node \"\(node)\" is not allowed to modify the annotation \(key)")
+    }
     let labels = meta?["labels"]?.object ?? JSONObject()
     let before = old?["metadata"]?["labels"]?.object ?? JSONObject()
     let changed = Set((labels.members + before.members).map(\.name)).filter {

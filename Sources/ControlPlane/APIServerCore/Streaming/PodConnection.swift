@@ -36,7 +36,7 @@ enum PodConnection: String {
     try Self.authorize(exchange, serving)
     guard let pod = serving.view[ObjectKey(.pod, namespace: asked.namespace, name: asked.name)]
     else { throw APIStatus(.notFound(.pod, name: asked.name)) }
-    let target = try agentTarget(for: exchange.info.target, pod)
+    let target = try agentTarget(for: exchange.info.target, pod, in: serving.view)
     guard let node = pod.pod?.node, !node.isEmpty else {
       throw .badRequest("pod \(asked.name) does not have a host assigned")
     }
@@ -58,8 +58,8 @@ enum PodConnection: String {
     try Authorization.check(user, may: AccessAttributes(verb: "create", target), serving)
   }
 
-  private func agentTarget(for asked: RequestTarget, _ pod: StoredObject) throws(APIStatus)
-    -> String
+  private func agentTarget(for asked: RequestTarget, _ pod: StoredObject, in view: ClusterView)
+    throws(APIStatus) -> String
   {
     let name = "\(pod.meta.namespace)/\(pod.meta.name)"
     var query = URLQuery()
@@ -68,7 +68,11 @@ enum PodConnection: String {
       return "/portForward/\(name)\(query.encoded)"
     }
     let container = try PodLocation.container(asked["container"] ?? "", of: pod)
-    for word in asked.values(of: "command") where self == .exec { query.append("command", word) }
+    let command = self == .exec ? asked.values(of: "command") : []
+    do {
+      try NamespaceConsent.check(command: command, inContainer: container, of: pod, in: view)
+    } catch { throw APIStatus(error) }
+    for word in command { query.append("command", word) }
     for flag in Self.streamFlags where asked.flag(flag.client) == true {
       query.append(flag.agent, "1")
     }

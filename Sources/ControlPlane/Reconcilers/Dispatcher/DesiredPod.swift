@@ -111,7 +111,7 @@ struct DesiredPod {
 
   /// Admission cannot know whether the pod's node runs every pod as a host process.
   private mutating func podSecurityLevel() -> JSONValue? {
-    read(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel.map(
+    read(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(in: view).map(
       JSONValue.string)
   }
 

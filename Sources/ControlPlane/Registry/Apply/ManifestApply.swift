@@ -59,7 +59,7 @@ public struct ManifestApply: Sendable {
     for manifest in manifests {
       var wanted = [manifest.key]
       if !manifest.namespace.isEmpty {
-        wanted.append(ObjectKey(.namespace, name: manifest.namespace))
+        wanted += [ObjectKey(.namespace, name: manifest.namespace), DefaultPodSecurity.key]
       }
       if let definition = manifest.kind.custom?.definition.object.objectKey {
         wanted.append(definition)

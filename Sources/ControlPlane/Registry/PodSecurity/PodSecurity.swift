@@ -36,8 +36,7 @@ enum PodSecurity {
     }
     guard let path = podPath(in: kind) else { return }
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
-    let labels = SecurityLabels(
-      view[ObjectKey(.namespace, name: namespace)]?.json["metadata"]?["labels"])
+    let labels = SecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
     guard !labels.restrictsNothing, let pod = path.reduce(JSONValue.object(object), { $0?[$1] })
     else { return }
     // A pod that was there before the level keeps its right to new labels and to lose finalizers.
@@ -70,15 +69,46 @@ enum PodSecurity {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     let name = namespace["metadata"]?["name"]?.string ?? ""
-    let labels = SecurityLabels(namespace["metadata"]?["labels"])
-    let before = SecurityLabels(old?.json["metadata"]?["labels"])
+    try DefaultPodSecurity.check(namespace, replacing: old)
+    let new = StoredObject(
+      key: .object(ObjectKey(.namespace, name: name)), json: namespace, createRevision: 0,
+      modRevision: 0)
+    let (labels, before) = (SecurityLabels(of: new, in: view), SecurityLabels(of: old, in: view))
     guard labels.errors.isEmpty || labels.errors == before.errors else {
       throw .invalid(.namespace, name: name, labels.errors)
     }
-    let (now, was) = (labels.enforce, before.enforce)
+    guard let old else { return }
+    notes.warnings += warnings(aboutDefaultOf: new, replacing: old, view)
+    // Pods may be older than the default level, so a namespace's first level is always checked.
+    let hadLevel = old.meta.labels[SecurityLabels.prefix + "enforce"] != nil
+    let hasLevel = new.meta.labels[SecurityLabels.prefix + "enforce"] != nil
+    let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)
     let isEased = was.level == .restricted && now.minorVersion == was.minorVersion
-    guard old != nil, now != was, now.level != .privileged, !isEased else { return }
+    guard now != was, now.level != .privileged, !isEased else { return }
     notes.warnings += warnings(aboutPodsIn: name, under: now, view)
+  }
+
+  /// Returns the warnings about the pods of all namespaces to which a new default level applies.
+  private static func warnings(
+    aboutDefaultOf new: StoredObject, replacing old: StoredObject, _ view: ClusterView
+  ) -> [String] {
+    guard let text = new.meta.labels[DefaultPodSecurity.label],
+      text != old.meta.labels[DefaultPodSecurity.label],
+      let level = SecurityStandard.Level(rawValue: text), level != .privileged
+    else { return [] }
+    var (standard, checked, found) = (SecurityStandard(), 0, [String]())
+    standard.level = level
+    for namespace in view.objects(.namespace)
+    where !namespace.isSystemNamespace
+      && namespace.meta.labels[SecurityLabels.prefix + "enforce"] == nil
+    {
+      guard checked < checkedPodsMax else {
+        return found + ["new PodSecurity default level only checked against \(checked) pods"]
+      }
+      checked += view.count(of: .pod, in: namespace.meta.name)
+      found += warnings(aboutPodsIn: namespace.meta.name, under: standard, view)
+    }
+    return found
   }
 
   /// Pods that break the same controls share one warning.

@@ -9,7 +9,8 @@ extension PodSettings {
     let isRestricted = standard.level == .restricted
     return [
       appArmor, isRestricted && standard.isAtLeast(22) ? nil : capabilities, hostNamespaces,
-      isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged, procMount, seLinux,
+      isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged,
+      isRelaxedForUserNamespace && !isRestricted ? nil : procMount, seLinux,
       !standard.isAtLeast(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
       hostProcess, processRuntime,
     ]

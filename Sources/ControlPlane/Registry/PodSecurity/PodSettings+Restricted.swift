@@ -7,8 +7,9 @@ extension PodSettings {
     let isLinux = spec["os"]?["name"] != "windows" || !standard.isAtLeast(25)
     return [
       isLinux && standard.isAtLeast(8) ? privilegeEscalation : nil,
-      isLinux && standard.isAtLeast(22) ? keptCapabilities : nil, volumeTypes, nonRoot,
-      standard.isAtLeast(23) ? rootUser : nil,
+      isLinux && standard.isAtLeast(22) ? keptCapabilities : nil, volumeTypes,
+      isRelaxedForUserNamespace ? nil : nonRoot,
+      standard.isAtLeast(23) && !isRelaxedForUserNamespace ? rootUser : nil,
       isLinux && standard.isAtLeast(19) ? seccomp ?? missingSeccomp : nil,
     ]
   }

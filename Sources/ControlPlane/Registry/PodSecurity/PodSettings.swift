@@ -33,6 +33,9 @@ struct PodSettings {
     }
   }
 
+  /// Whether the standard exempts the pod from some controls, because it has a user namespace.
+  var isRelaxedForUserNamespace: Bool { spec["hostUsers"] == false && standard.isAtLeast(35) }
+
   /// Returns a field of a pod's or a container's `securityContext`.
   static func setting(_ path: [String], of holder: JSONValue) -> JSONValue? {
     path.reduce(holder["securityContext"]) { $0?[$1] }

@@ -1,6 +1,6 @@
 import Base
 import JSON
-public import Objects
+import Objects
 import ReconcilerKit
 
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
@@ -27,14 +27,6 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
   }
 }
 
-extension StoredObject {
-  /// The Pod Security level that this namespace enforces, or nil if it is `privileged`.
-  public var enforcedPodSecurityLevel: String? {
-    let level = SecurityLabels(json["metadata"]?["labels"]).enforce.level
-    return level == .privileged ? nil : level.rawValue
-  }
-}
-
 /// The labels `pod-security.kubernetes.io/*` of a namespace choose a standard for each of the three
 /// modes.
 struct SecurityLabels {
@@ -46,12 +38,16 @@ struct SecurityLabels {
 
   static let prefix = "pod-security.kubernetes.io/"
 
-  /// A wrong level, which an older release may have stored, enforces `restricted` and does nothing
-  /// in the other modes.
-  init(_ labels: JSONValue?) {
-    guard let labels = labels?.object,
-      labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) })
-    else { return }
+  /// Reads the labels of a namespace. An invalid level, which an earlier release may have stored,
+  /// enforces `restricted` and does nothing in the other modes.
+  init(of namespace: StoredObject?, in view: ClusterView) {
+    var labels = namespace?.json["metadata"]?["labels"]?.object ?? JSONObject()
+    if labels[Self.prefix + "enforce"] == nil, namespace?.isSystemNamespace == false,
+      DefaultPodSecurity.isSet(in: view)
+    {
+      labels[Self.prefix + "enforce"] = .string(DefaultPodSecurity.level(in: view).rawValue)
+    }
+    guard labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) }) else { return }
     enforce = read("enforce", labels, ifWrong: .restricted)
     let isEnforceGood = !errors.contains { $0.path.hasSuffix("enforce]") }
     audit = read("audit", labels, ifWrong: .privileged)

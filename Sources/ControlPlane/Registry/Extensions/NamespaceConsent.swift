@@ -1,0 +1,58 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// Admission of the extensions that a namespace must allow with a label.
+public enum NamespaceConsent {
+  /// Refuses a pod or a pod template with such an annotation that is new or changed.
+  static func check(_ object: JSONObject, _ attempt: ObjectRegistry.Attempt, in view: ClusterView)
+    throws(Rejection)
+  {
+    guard let path = PodSecurity.podPath(in: attempt.kind) else { return }
+    func annotations(in object: JSONObject) -> JSONObject? {
+      path.reduce(JSONValue.object(object)) { $0?[$1] }?["metadata"]?["annotations"]?.object
+    }
+    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    for annotation in annotations(in: object)?.members ?? [] {
+      guard case .namespaceLabel(let label)? = ExtensionPermission(of: annotation.name),
+        view[ObjectKey(.namespace, name: namespace)]?.meta.labels[label] != "true",
+        annotation.value != attempt.old.flatMap({ annotations(in: $0.json) })?[annotation.name]
+      else { continue }
+      throw .forbidden(
+        attempt.kind, name: object["metadata"]?["name"]?.string ?? "",
+        reason: "the annotation \(annotation.name) connects pods without NetworkPolicies; "
+          + advice(label, namespace))
+    }
+  }
+
+  /// Refuses a command that chooses its user in a container whose user or group is set in the pod.
+  /// An admission policy may rely on those fields.
+  public static func check(
+    command: [String], inContainer name: String, of pod: StoredObject, in view: ClusterView
+  ) throws(Rejection) {
+    guard ContainerControl.Exec(command).user != nil,
+      case .namespaceLabel(let label)? = ExtensionPermission(of: ContainerControl.anyUserVariable)
+    else { return }
+    let settings = PodSettings(.object(pod.json), under: SecurityStandard())
+    let holders = [settings.spec] + settings.containers.filter { $0["name"]?.string == name }
+    let setsIdentity = holders.contains { holder in
+      ["runAsUser", "runAsGroup"].contains { PodSettings.setting([$0], of: holder) != nil }
+    }
+    let labels = view[ObjectKey(.namespace, name: pod.meta.namespace)]?.meta.labels ?? [:]
+    // A namespace that `keelson compose` has created belongs to the project's author.
+    let isAllowed = labels[label].map { $0 == "true" } ?? (labels[projectLabel] != nil)
+    guard setsIdentity, !isAllowed else { return }
+    throw .forbidden(
+      .pod, name: pod.meta.name,
+      reason: "the container sets runAsUser or runAsGroup, so a command cannot choose its user; "
+        + advice(label, pod.meta.namespace))
+  }
+
+  private static let projectLabel = "compose.keelson.dev/project"
+
+  private static func advice(_ label: String, _ namespace: String) -> String {
+    "an administrator can allow it with "
+      + "`kubectl label --overwrite namespace \(namespace) \(label)=true`"
+  }
+}

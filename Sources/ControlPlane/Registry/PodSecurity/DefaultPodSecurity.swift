@@ -1,0 +1,47 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// The Pod Security level of the namespaces that choose none.
+///
+/// It is a label of the namespace `kube-system` and not a flag, because the API servers, the
+/// controller managers and `keelson apply` all admit pods, and must agree.
+public enum DefaultPodSecurity {
+  public static let label = "keelson.dev/default-pod-security"
+  static let key = ObjectKey(.namespace, name: "kube-system")
+
+  public static func isSet(in view: ClusterView) -> Bool { level(in: view) != .privileged }
+
+  /// An invalid value, which an earlier release may have stored, counts as `restricted`.
+  static func level(in view: ClusterView) -> SecurityStandard.Level {
+    view[key]?.meta.labels[label].map { .init(rawValue: $0) ?? .restricted } ?? .privileged
+  }
+
+  /// Refuses the label with an invalid value, or on a namespace where it would have no effect.
+  static func check(_ namespace: JSONObject, replacing old: StoredObject?) throws(Rejection) {
+    let meta = ObjectMeta(of: namespace)
+    guard let text = meta.labels[label], text != old?.meta.labels[label],
+      meta.name != key.name || SecurityStandard.Level(rawValue: text) == nil
+    else { return }
+    let error = FieldError(
+      path: "metadata.labels[\(label)]", type: .invalid, value: GoText.value(.string(text)),
+      detail: "must be one of privileged, baseline, restricted, on the namespace \(key.name)")
+    throw .invalid(.namespace, name: meta.name, [error])
+  }
+}
+
+extension StoredObject {
+  /// Whether this namespace has no default level: `kube-system`, and those of add-ons, except the
+  /// two in which add-ons run their users' tasks.
+  public var isSystemNamespace: Bool {
+    meta.name == DefaultPodSecurity.key.name
+      || meta.labels["keelson.dev/addon"] != nil && !["marathon", "mesos"].contains(meta.name)
+  }
+
+  /// Returns the Pod Security level that this namespace enforces, or nil if it is `privileged`.
+  public func enforcedPodSecurityLevel(in view: ClusterView) -> String? {
+    let level = SecurityLabels(of: self, in: view).enforce.level
+    return level == .privileged ? nil : level.rawValue
+  }
+}
