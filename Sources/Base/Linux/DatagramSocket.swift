@@ -15,7 +15,14 @@ public struct DatagramSocket: ~Copyable {
     descriptor = FileDescriptor(owning: try check(outcome))
   }
 
+  public init(owning number: Int32) {
+    descriptor = FileDescriptor(owning: number)
+  }
+
   public var rawValue: Int32 { descriptor.rawValue }
+
+  /// Returns the descriptor, which the caller must close.
+  public consuming func release() -> Int32 { descriptor.release() }
 
   /// Opens a server's socket. The host need not have the address yet (IP_FREEBIND), and another
   /// server may have the same port on the wildcard address, if it allows that.

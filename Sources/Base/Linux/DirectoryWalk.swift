@@ -26,6 +26,11 @@ public enum DirectoryWalk {
       try file.close()
     }
 
+    /// Sets both the user and the group. A link is changed itself.
+    public func setOwner(_ id: UInt32) throws(Errno) {
+      _ = try check(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
+    }
+
     var path: String { text(ofCString: rawPath) }
 
     func remove() throws(Errno) {

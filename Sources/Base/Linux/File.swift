@@ -105,6 +105,8 @@ public enum Files {
   {
     let draft = path + ".new"
     let file = try open(draft, [.write, .create, .truncate], mode: mode)
+    // Otherwise the umask would decide whether other users can read the file.
+    if mode & 0o077 != 0 { try setMode(draft, mode) }
     try file.write(bytes)
     try file.sync()
     try file.close()

@@ -66,6 +66,11 @@ public enum Namespaces {
     try within(.network, at: path, body)
   }
 
+  /// Moves the calling thread to a pinned network namespace.
+  public static func enter(network path: String) throws(Errno) {
+    try enter(Files.open(path, .read), .network)
+  }
+
   /// Names the host as the UTS namespace at `path` sees it.
   public static func setHostName(_ name: String, in path: String) throws(Errno) {
     // Safety: the call reads the name up to its zero and keeps no pointer.

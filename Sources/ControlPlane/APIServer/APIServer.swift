@@ -109,6 +109,7 @@ public final class APIServer {
     for host in configuration.furtherHosts {
       _ = try desk.listen(on: SocketAddress(host, port: address.port), settings)
     }
+    Privileges.release()
   }
 
   /// Takes the predecessor's sockets now, so that a wrong pid is an error of the start.
@@ -128,6 +129,7 @@ public final class APIServer {
     }
     guard isInherited else { throw .addressUnavailable }
     onReady = { [weak self, logger] in
+      defer { Privileges.release() }
       do throws(Errno) {
         for waiting in sockets {
           guard let socket = waiting.socket.take() else { continue }

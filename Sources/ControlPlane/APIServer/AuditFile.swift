@@ -31,7 +31,7 @@ public struct AuditFile: Sendable {
     }
     var rest = lines[...]
     while !rest.isEmpty {
-      let file = try open()
+      let file = try openReplacingForeignFile()
       try file.lock()
       let status = try file.status()
       // A pipe or a device takes everything.
@@ -58,6 +58,16 @@ public struct AuditFile: Sendable {
 
   private func open() throws(Errno) -> FileDescriptor {
     try Files.open(path, [.write, .create, .append])
+  }
+
+  /// logrotate may have created a new file that only root can write.
+  private func openReplacingForeignFile() throws(Errno) -> FileDescriptor {
+    do throws(Errno) {
+      return try open()
+    } catch .accessDenied where (try? Files.status(path).kind) == .file {
+      try setAside()
+      return try open()
+    }
   }
 
   private func setAside() throws(Errno) {

@@ -8,12 +8,12 @@ struct CrashLog {
   let path: String
 
   /// Returns the recorded crashes, oldest first. A log that is older than the executable is
-  /// deleted, because an upgrade may have fixed their cause.
+  /// emptied, because an upgrade may have fixed their cause.
   func read() throws(Errno) -> [CrashRecord] {
     guard Files.exists(path) else { return [] }
     let built = try Files.status("/proc/self/exe").modifiedNanoseconds
     guard try Files.status(path).modifiedNanoseconds >= built else {
-      try Files.remove(path)
+      try Files.open(path, [.write, .truncate]).close()
       return []
     }
     return try Files.read(path).text.split(byte: "\n").compactMap { CrashRecord(String($0)) }

@@ -18,7 +18,15 @@ public enum Keelson {
       return KeelsonPlugin.run()
     }
     if isDaemon(arguments) { OOMScore.protectDaemon() }
-    let arguments = withCommandFirst(arguments)
+    // A query takes microseconds, and would otherwise wait milliseconds for a busy pod.
+    if arguments.first == Command.dns.name { CPUPriority.preferLowLatency() }
+    var arguments = withCommandFirst(arguments)
+    do {
+      arguments = try UnprivilegedStart.perform(ifRequestedBy: arguments)
+    } catch {
+      complain("cannot drop privileges: \(error)")
+      return 1
+    }
     if let code = Help.run(ifRequestedBy: arguments) { return code }
     guard let sidecar = components.first(where: { $0.name == arguments.first }) else {
       return commands.run(arguments)

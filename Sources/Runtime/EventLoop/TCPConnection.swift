@@ -111,18 +111,28 @@ public final class TCPConnection: EventSource {
   }
 
   /// Begins to connect; `connected` or `closed` tells the outcome.
-  public init(
+  public convenience init(
     to address: SocketAddress, timeout: Duration, loop: EventLoop,
     delegate: any TCPConnectionDelegate, marks: Marks = .standard
+  ) throws(Errno) {
+    try self.init(
+      connecting: Socket.connect(to: address), to: address, timeout: timeout, loop: loop,
+      delegate: delegate, marks: marks)
+  }
+
+  /// Takes a socket whose connection is in progress.
+  public init(
+    connecting socket: consuming Socket, to address: SocketAddress, timeout: Duration,
+    loop: EventLoop, delegate: any TCPConnectionDelegate, marks: Marks = .standard
   ) throws(Errno) {
     self.loop = loop
     self.delegate = delegate
     self.marks = marks
     peerAddress = address
-    socket = try Socket.connect(to: address)
+    self.socket = socket
     state = .connecting
     interest = .writable
-    try loop.register(socket.rawValue, interest, self)
+    try loop.register(self.socket.rawValue, interest, self)
     timer = loop.schedule(after: timeout) { [self] in end(.connectTimedOut) }
   }
 

@@ -40,6 +40,15 @@ public final class WorkerPool: @unchecked Sendable {
     available.signal()
   }
 
+  /// Runs `work` on a worker, and blocks the caller until it returns.
+  public func runAndWait<Value: Sendable>(_ work: @escaping @Sendable () throws(Errno) -> Value)
+    throws(Errno) -> Value
+  {
+    let slot = try ResultSlot<Result<Value, Errno>>()
+    run { slot.fill(Result(catching: work)) }
+    return try slot.take().get()
+  }
+
   private func startThread() {
     do {
       try Thread.start(name: "worker") { [self] in

@@ -43,7 +43,7 @@ final class AppliedMarkFile {
   /// By the directory's own number and by when it became a member's: a mark of another member, of a
   /// copy or of one that was here before would call entries committed that are not. Nil before it
   /// is a member's.
-  private static func pageFile(of folder: String) -> String? {
+  static func pageFile(of folder: String) -> String? {
     do {
       let (place, member) = (try Files.status(folder), try Files.status(folder + "/member"))
       return "\(memory)/keelson-applied-\(place.device)-\(place.inode)-"

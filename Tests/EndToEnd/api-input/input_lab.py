@@ -9,7 +9,6 @@ kubectl (KUBECTL) and PyYAML. The cluster runs in its own namespaces.
 import http.client
 import json
 import os
-import resource
 import subprocess
 import sys
 import tempfile
@@ -22,7 +21,8 @@ from urllib.parse import quote
 import yaml
 
 FIXTURES = Path(__file__).resolve().parents[3] / "Fixtures"
-sys.path.append(str(Path(__file__).resolve().parents[1] / "python-clients"))
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("python-clients", "containers")]
+import isolation
 from cluster import Cluster, until
 
 KEELSON = os.path.abspath(os.environ.get("KEELSON", ".build/release/keelson"))
@@ -91,9 +91,12 @@ class Case(unittest.TestCase):
         return subprocess.run([KEELSON, *arguments], capture_output=True, text=True, timeout=120,
                               env={**os.environ, "KEELSON_DIR": cls.directory}, check=False)
 
+    def limit_memory(self, pid: int) -> None:
+        isolation.set_limit(pid, "data", MEMORY_MAX)
+
     def setUp(self) -> None:
         self.cluster.await_ready(0)
-        resource.prlimit(self.cluster.pid(0), resource.RLIMIT_DATA, (MEMORY_MAX, MEMORY_MAX))
+        self.limit_memory(self.cluster.pid(0))
         self.pids = [int(path.read_text().split()[0])
                      for path in Path(self.directory, "run").glob("*.pid")]
         self.connection = self.connect()

@@ -3,11 +3,10 @@
 import contextlib
 import http.server
 import json
-import resource
 import subprocess
 import threading
 
-from input_lab import JSON, MEMORY_MAX, MERGE, TABLE, Case, Request, pod, until
+from input_lab import JSON, MERGE, TABLE, Case, Request, pod, until
 
 LABELS = {"app": "x"}
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
@@ -28,7 +27,7 @@ class Products(Case):
     def setUp(self):
         super().setUp()
         for pid in self.pids:
-            resource.prlimit(pid, resource.RLIMIT_DATA, (MEMORY_MAX, MEMORY_MAX))
+            self.limit_memory(pid)
         Products.count += 1
         self.namespace = f"products-{self.count}"
         self.core = f"/api/v1/namespaces/{self.namespace}"

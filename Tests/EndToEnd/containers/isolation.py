@@ -134,6 +134,12 @@ def cgroups(uids):
             if any(uid in folder for uid in uids)]
 
 
+def set_limit(pid: int, name: str, value: int) -> None:
+    """Sets a resource limit as the process's own user, because root may lack CAP_SYS_RESOURCE."""
+    owner = os.stat(f"/proc/{pid}")
+    subprocess.run(["prlimit", f"--pid={pid}", f"--{name}={value}"], user=owner.st_uid, group=owner.st_gid, check=True)
+
+
 def output(command):
     return subprocess.run(command.split(), check=True, stdout=subprocess.PIPE, text=True).stdout
 

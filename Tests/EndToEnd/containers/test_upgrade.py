@@ -110,6 +110,8 @@ class InPlace(unittest.TestCase):
         self.assertRegex(said, "apiserver-1 +replaced without closing its sockets")
         self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
         self.assertIn("All processes", self.keelson("upgrade", "apply").stdout)
+        for name in "s1", "apiserver-1", "controller-manager-1", "scheduler-1":
+            self.assertNotEqual(os.stat(f"/proc/{self.cluster.pid(name)}").st_uid, 0, name)
         events = self.kubectl("get", "--raw", "/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1"
                               f"&resourceVersion={start}&fieldSelector=metadata.name!=kube-root-ca.crt")
         self.assertEqual(events.count('"ADDED"'), sum(load.rounds))

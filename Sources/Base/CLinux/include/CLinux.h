@@ -18,6 +18,7 @@
 #include "Supervision.h"
 #include "Namespace.h"
 #include "NetlinkSocket.h"
+#include "Privileges.h"
 #include "Unpacking.h"
 
 // epoll

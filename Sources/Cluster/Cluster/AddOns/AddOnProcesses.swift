@@ -18,7 +18,9 @@ struct AddOnProcesses {
   /// The processes that are to run, by name, each with its command line behind `keelson`.
   var wanted: [(name: String, arguments: [String])] {
     AddOnHost.enabled(plan, in: folder).compactMap { host, bundle in
-      bundle.process.map { (host.processName, $0.arguments) }
+      bundle.process.map {
+        (host.processName, UnprivilegedStart.requested(for: $0.arguments, in: folder))
+      }
     }
   }
 

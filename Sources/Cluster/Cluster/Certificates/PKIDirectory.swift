@@ -4,9 +4,9 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// Reads and writes the files of a cluster's `pki`. Keys are readable by the folder's owner only.
+/// Reads and writes the files of a cluster's `pki`. Each key is readable only by its owner.
 ///
-/// Every failure is an `CommandError` that names the file.
+/// Every failure is a `CommandError` that names the file.
 struct PKIDirectory {
   let cluster: ClusterDirectory
 
@@ -52,6 +52,10 @@ struct PKIDirectory {
   func write(_ pair: CertifiedKey, as name: String) throws {
     let draft = name + TLSCredentials.pendingSuffix
     try write(pair.key, as: draft)
+    // The component that uses the key must be able to read its replacement.
+    if let old = try? Files.status(cluster.key(name)), old.owner != Machine.userID {
+      try Files.setOwner(cluster.key(draft), user: old.owner, group: old.group)
+    }
     try write([pair.certificate], as: draft)
     try move(cluster.key(draft), to: cluster.key(name))
     try move(cluster.certificate(draft), to: cluster.certificate(name))

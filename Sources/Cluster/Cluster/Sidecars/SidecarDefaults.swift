@@ -54,7 +54,9 @@ public enum SidecarDefaults {
     for word in row.arguments.dropFirst(2) {
       if let flag = word.removingPrefix("--") {
         let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
-        isKept = !isGiven(name) && !(role != nil && supervisedFlags.contains(name))
+        isKept =
+          !isGiven(name) && word != UnprivilegedStart.flag
+          && !(role != nil && supervisedFlags.contains(name))
       }
       if isKept { defaults.append(word) }
     }

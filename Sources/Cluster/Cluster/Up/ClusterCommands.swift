@@ -63,7 +63,8 @@ struct ClusterCommands {
   private func row(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
   {
     let entry = site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
-    return ProcessTable.Row(name: name, arguments: entry + [executable] + arguments)
+    let command = [executable] + UnprivilegedStart.requested(for: arguments, in: folder)
+    return ProcessTable.Row(name: name, arguments: entry + command)
   }
 
   // MARK: - Addresses

@@ -36,6 +36,11 @@ struct ClusterProcesses {
     try status(ProcessIdentity.read(folder.identity(of: name)))
   }
 
+  /// Returns the ID of the user as which a process runs, or nil if it is not running.
+  func user(of name: String) throws(Errno) -> UInt32? {
+    try process(name).flatMap { try? Files.status("/proc/\($0.pid)").owner }
+  }
+
   /// Returns the process that is handing its sockets to the one of that name, while it runs.
   func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
     try status(ProcessIdentity.read(folder.predecessor(of: name)))

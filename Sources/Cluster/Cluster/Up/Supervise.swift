@@ -6,6 +6,7 @@ import EventLoop
 import Linux
 import NodeAgent
 import NodeAgentCore
+import StoreServer
 
 /// The cluster supervisor. It runs the processes of `run/processes.json` as `ProcessSupervision`
 /// decides, adopts those that an earlier supervisor left running, and renews their certificates.
@@ -22,12 +23,15 @@ final class Supervise {
   private let firewall: FirewallMonitor
   private let backups: BackupTimer
   private let heartbeat: SupervisorHeartbeat
+  private let status: StatusSockets
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private let host: CoreHost<ProcessSupervision>
   private let system: ClusterProcesses
   private let logs: ComponentLogs
   private var processes: [String: Supervised] = [:]
+  /// The rows of the table, including those of static pods.
+  private var rows: [ProcessTable.Row] = []
   private var program: String?
   private var isStopping = false
 
@@ -64,6 +68,7 @@ final class Supervise {
     firewall = FirewallMonitor(directory: folder, logger: logger)
     backups = BackupTimer(directory: folder, loop: loop, logger: logger)
     heartbeat = SupervisorHeartbeat(directory: folder)
+    status = StatusSockets(directory: folder, loop: loop, logger: logger)
     host = CoreHost(ProcessSupervision(), on: loop)
     do throws(Errno) {
       system = try ClusterProcesses(folder: folder)
@@ -107,6 +112,7 @@ final class Supervise {
           self?.readAgain()
         }
         self?.startSuccessors()
+        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) { self?.grantKeys() }
         if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.check() }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
           self?.firewall.check()
@@ -120,13 +126,19 @@ final class Supervise {
       throw .system("watch \(folder.run)", error)
     }
     host.carryOut { [weak self] in self?.perform($0) }
+    status.maintain()
     try readTable()
     updatePodRoutes()
+    let grants = loop.scheduleRepeating(every: Self.repairInterval) { [self] in
+      grantKeys()
+      status.maintain()
+    }
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
     let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
     let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
     let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.record)
     loop.run { isStopping }
+    grants.cancel()
     heartbeats.cancel()
     polls.cancel()
     rotations.cancel()
@@ -147,6 +159,21 @@ final class Supervise {
       logger.warn(
         "failed to ensure that the nftables rules for outbound traffic from the nodes exist",
         ["error": "\(error)"])
+    }
+  }
+
+  /// A key that a user or an earlier release has replaced belongs to root.
+  private func grantKeys() {
+    for row in rows {
+      guard let files = ComponentFiles(Array(row.command.dropFirst()), in: folder),
+        (try? system.user(of: row.name)) == files.user.id
+      else { continue }
+      do throws(Errno) {
+        try files.grantKeys()
+      } catch {
+        logger.warn(
+          "failed to give a component access to its keys", ["process": row.name, "error": error])
+      }
     }
   }
 
@@ -220,7 +247,7 @@ final class Supervise {
       throw .table(error)
     }
     certificates.lookSoon()
-    program = table.program
+    (program, rows) = (table.program, table.rows)
     for (name, process) in processes where process.row.isAddOn && table[name] == nil {
       forget(name)
     }
@@ -245,10 +272,12 @@ final class Supervise {
   private func reap() {
     do throws(Errno) {
       while let (pid, exit) = try Process.pollAny() {
+        status.childExited(pid)
         for (name, process) in processes where process.pid == pid && process.watcher == nil {
           logger.warn("process exited", ["process": name, "status": exit.shellCode])
-          CrashCount(of: name, in: folder).record(exit)
-          exited(name, pid: pid)
+          let asksForRestart = exit.shellCode == StoreProcess.restartExitCode
+          if !asksForRestart { CrashCount(of: name, in: folder).record(exit) }
+          exited(name, pid: pid, asksForRestart: asksForRestart)
         }
       }
     } catch {
@@ -256,11 +285,11 @@ final class Supervise {
     }
   }
 
-  private func exited(_ name: String, pid: Int32) {
+  private func exited(_ name: String, pid: Int32, asksForRestart: Bool = false) {
     processes[name]?.pid = nil
     processes[name]?.watcher = nil
     let wasRequested = (try? Files.remove(folder.dismissal(of: name))) != nil
-    host.take(.exited(name, pid: pid, wasRequested: wasRequested))
+    host.take(.exited(name, pid: pid, wasRequested: wasRequested || asksForRestart))
   }
 
   /// A command requests a successor by renaming a process's PID file to that of its predecessor.

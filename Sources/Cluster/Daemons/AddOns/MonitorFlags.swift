@@ -93,7 +93,7 @@ struct MonitorFlags {
   private func clusterStatus() throws(BadFlag) -> (@Sendable () async throws -> Bytes)? {
     guard let directory = values.givenText("cluster-dir") else { return nil }
     do {
-      return try StatusProgram(directory: directory).inBackground(format: "prometheus")
+      return try StatusProgram(directory: directory, format: .prometheus).inBackground()
     } catch {
       throw BadFlag("cannot create a worker thread: \(error)")
     }

@@ -26,7 +26,7 @@ extension DashboardServer {
     self.init(
       store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files),
       certificateCheck: { Lifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue },
-      status: try folder.map { try StatusProgram(directory: $0.path).inBackground(format: "json") }
+      status: try folder.map { try StatusProgram(directory: $0.path, format: .json).inBackground() }
     ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(

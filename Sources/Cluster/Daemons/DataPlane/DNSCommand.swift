@@ -48,6 +48,7 @@ private func runNameServer(_ values: FlagValues) throws {
     try replace(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)
   } else {
     try server.listen(inheriting: nil)
+    Privileges.release()
   }
   let port = try HealthPort.listening(
     on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
@@ -74,6 +75,7 @@ private func replace(
     defer { watcher.cancel() }
     try server.listen(inheriting: try process.listeningSocket(at: address, of: pid))
     try process.signal(.terminate)
+    Privileges.release()
     _ = loop.run(atMost: .seconds(10)) { hasExited }
   } catch let error as Errno {
     throw BadFlag("--take-over: cannot replace the process \(pid): \(error)")

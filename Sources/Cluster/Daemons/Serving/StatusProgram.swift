@@ -1,34 +1,83 @@
 import Base
 import EventLoop
-import Linux
+public import Linux
 import NodeAgent
 import NodeAgentCore
 
 /// Runs `keelson status` for the dashboard and the monitor, so that both use its checks.
 ///
 /// A child process keeps the blocking file reads and the administrator's keys out of the server.
-struct StatusProgram: Sendable {
-  let directory: String
+/// For an unprivileged server, the cluster supervisor starts that process.
+public struct StatusProgram: Sendable {
+  private let directory: String
+  private let format: Format
 
-  /// Returns a function that gets the output in a format of `--output`, on a thread of its own.
-  func inBackground(format: String) throws(Errno) -> @Sendable () async throws -> Bytes {
+  public enum Format: String, CaseIterable, Sendable {
+    case json, prometheus
+  }
+
+  public static let timeout = Duration.seconds(14)
+
+  public init(directory: String, format: Format) {
+    (self.directory, self.format) = (directory, format)
+  }
+
+  public static func socketDirectory(in cluster: String) -> String { cluster + "/run/status" }
+
+  public var socketPath: String { "\(Self.socketDirectory(in: directory))/\(format.rawValue).sock" }
+
+  public var specification: ProcessSpecification {
+    var program = ProcessSpecification(
+      "/proc/self/exe", ["status", "--dir", directory, "--output", format.rawValue])
+    program.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
+    return program
+  }
+
+  /// Returns a function that gets the output, on a thread of its own.
+  func inBackground() throws(Errno) -> @Sendable () async throws -> Bytes {
     let worker = try WorkerPool(threads: 1)
     return {
       try await withCheckedThrowingContinuation { continuation in
-        worker.run { continuation.resume(with: Result { try output(format: format) }) }
+        worker.run {
+          continuation.resume(with: Result { try PrivateRoot.isEntered ? request() : run() })
+        }
       }
     }
   }
 
-  private func output(format: String) throws -> Bytes {
-    var program = ProcessSpecification(
-      "/proc/self/exe", ["status", "--dir", directory, "--output", format])
-    program.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
-    let run = try ProgramRun(program, input: Bytes(), patience: .seconds(14))
+  private func run() throws -> Bytes {
+    let run = try ProgramRun(specification, input: Bytes(), patience: Self.timeout)
     // The exit code is also 1 if the checks ran and found a problem.
     guard !run.output.isEmpty, run.output.count < ProgramRun.keptBytesMax else {
       throw HostFailure("keelson status failed: \(run.complaint)")
     }
     return run.output
+  }
+
+  private func request() throws -> Bytes {
+    let output: Bytes
+    do {
+      output = try readSocket()
+    } catch {
+      throw HostFailure("the cluster supervisor is not responding (\(error)); run 'keelson status'")
+    }
+    guard !output.isEmpty else { throw HostFailure("keelson status failed; run it on this host") }
+    return output
+  }
+
+  private func readSocket() throws(Errno) -> Bytes {
+    let deadline = Machine.now() + Self.timeout
+    let socket = try Socket.connect(toPath: socketPath)
+    var epoll = try Epoll()
+    var parts: [Bytes] = []
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    try epoll.add(socket.rawValue, .readable, data: 0)
+    while parts.last?.isEmpty != true {
+      let left = deadline - Machine.now()
+      guard left > .zero else { throw .timedOut }
+      try epoll.wait(milliseconds: Int32(left.milliseconds) + 1, into: &events)
+      if !events.isEmpty { parts.append(try socket.descriptor.read(1 << 16)) }
+    }
+    return Bytes(joining: parts)
   }
 }

@@ -50,9 +50,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   private func sendByUDP() throws(Errno) {
     if port == nil {
-      try network.within { () throws(Errno) in
-        port = try UDPPort(DatagramSocket.connect(to: server), loop: loop, receive: arrived)
-      }
+      port = try UDPPort(network.datagramSocket(to: server), loop: loop, receive: arrived)
     }
     try port?.send(query.bytes, to: server)
   }
@@ -60,9 +58,9 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private func sendByTCP() throws(Errno) {
     port?.close()
     if stream == nil {
-      try network.within { () throws(Errno) in
-        stream = try TCPConnection(to: server, timeout: patience, loop: loop, delegate: self)
-      }
+      stream = try TCPConnection(
+        connecting: network.streamSocket(to: server), to: server, timeout: patience, loop: loop,
+        delegate: self)
     }
     stream?.write(DNSFrames.frame(query.bytes))
   }

@@ -1,32 +1,41 @@
+import EventLoop
 import Linux
 
-/// The network from which upstreams are asked.
+/// The network from which upstream servers are queried.
 ///
-/// A node that is a namespace cannot reach a resolver on its host's loopback, so it opens these
-/// sockets in the host's network.
+/// A node that is a namespace cannot reach a resolver on its host's loopback. A thread therefore
+/// stays in the host's network and opens these sockets, which needs no privileges after the start.
 final class UpstreamNetwork {
-  /// Held open, since a path under /proc ends with its process.
-  private let namespace: FileDescriptor?
-  private var heldPath: String?
+  private let worker: WorkerPool?
 
-  /// Takes the file of a network namespace, or nil for the process' own.
+  /// Takes the file of a network namespace, or nil for the process's own.
   init(path: String?) throws(DNSStartError) {
     guard let path else {
-      namespace = nil
+      worker = nil
       return
     }
     do throws(Errno) {
-      try Namespaces.within(network: path) {}
-      let file = try Files.open(path, .read)
-      heldPath = file.procPath
-      namespace = consume file
+      let worker = try WorkerPool(threads: 1)
+      try worker.runAndWait { () throws(Errno) in try Namespaces.enter(network: path) }
+      self.worker = worker
     } catch {
       throw .upstreamNetwork(path: path, error)
     }
   }
 
-  func within(_ openSocket: () throws(Errno) -> Void) throws(Errno) {
-    guard let heldPath else { return try openSocket() }
-    try Namespaces.within(network: heldPath, openSocket)
+  func datagramSocket(to server: SocketAddress) throws(Errno) -> DatagramSocket {
+    guard let worker else { return try .connect(to: server) }
+    return DatagramSocket(
+      owning: try worker.runAndWait { () throws(Errno) in
+        try DatagramSocket.connect(to: server).release()
+      })
+  }
+
+  /// Returns a socket whose connection is in progress.
+  func streamSocket(to server: SocketAddress) throws(Errno) -> Socket {
+    guard let worker else { return try .connect(to: server) }
+    return Socket(
+      owning: try worker.runAndWait { () throws(Errno) in try Socket.connect(to: server).release() }
+    )
   }
 }

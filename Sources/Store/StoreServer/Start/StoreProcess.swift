@@ -33,8 +33,18 @@ public enum StoreProcess {
     }
   }
 
+  /// The exit code by which a member that cannot execute its program asks the cluster supervisor
+  /// for an immediate restart. It is EX_TEMPFAIL of sysexits.h.
+  public static let restartExitCode: Int32 = 75
+
+  /// Returns the file in /dev/shm that belongs to a member's data directory.
+  public static func sharedMemoryFile(of dataDirectory: String) -> String? {
+    AppliedMarkFile.pageFile(of: dataDirectory)
+  }
+
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
+    if PrivateRoot.isEntered { Machine.exit(restartExitCode) }
     let path = try system("cannot re-execute the keelson binary") { () throws(Errno) in
       try Machine.executablePath()
     }

@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import re
-import resource
 import signal
 import socket
 import ssl
@@ -12,6 +11,7 @@ import time
 from pathlib import Path
 from unittest import mock
 
+import isolation
 import lab
 from places import Place
 from test_drain import Client, is_served, server
@@ -150,7 +150,7 @@ class Limits(ServiceCase):
     def test_idle_connections_leave_descriptors_to_api_server_and_agent(self):
         for name, address in self.servers().items():
             pid = self.cluster.pid(name)
-            resource.prlimit(pid, resource.RLIMIT_NOFILE, (256, 256))
+            isolation.set_limit(pid, "nofile", 256)
             with contextlib.ExitStack() as stack:
                 idle = [stack.enter_context(socket.create_connection(address, 5)) for _ in range(300)]
                 self.assertEqual(idle[-1].recv(1), b"")

@@ -1,0 +1,19 @@
+import Base
+internal import CLinux
+
+/// The kernel's scheduling of the calling process, sched(7).
+public enum CPUPriority {
+  private static let nice: Int32 = -15
+  /// The shortest time slice. From Linux 6.12, a thread with a shorter one preempts the others.
+  private static let sliceNanoseconds: UInt64 = 100_000
+
+  /// Lets a process that has one thread run soon after it wakes, even if all processors are busy.
+  /// Without CAP_SYS_NICE, it does nothing.
+  public static func preferLowLatency() {
+    guard clinux_set_priority(nice, sliceNanoseconds) == 0, clinux_leads_session() != 0 else {
+      return
+    }
+    // On a kernel that groups processes by session, the nice value counts only within the group.
+    try? Files.open("/proc/self/autogroup", .write).write(Bytes("\(nice)"))
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+internal import CLinux
+
+/// The user and the capabilities of the calling process, capabilities(7).
+public enum Privileges {
+  public enum Capability: UInt64, CaseIterable, Sendable {
+    case changeOwner = 0
+    case readAnyFile = 2
+    case signalAnyProcess = 5
+    case setGroup = 6
+    case setUser = 7
+    case setCapabilities = 8
+    case bindLowPorts = 10
+    case administerNetwork = 12
+    case traceAnyProcess = 19
+    case administerSystem = 21
+  }
+
+  /// Whether the process has all of the capabilities above.
+  public static var areComplete: Bool {
+    let lines = ((try? Files.read("/proc/self/status").text) ?? "").split(byte: "\n")
+    let text = lines.compactMap { $0.removingPrefix("CapEff:\t") }.first ?? ""
+    let wanted = mask(of: Capability.allCases)
+    return (UInt64(text, radix: 16) ?? 0) & wanted == wanted
+  }
+
+  /// Makes `id` the user and the group of a process that has one thread, and sets `no_new_privs`.
+  /// The process keeps the capabilities until it calls `release`.
+  public static func become(_ id: UInt32, groups: [UInt32], keeping capabilities: [Capability])
+    throws(Errno)
+  {
+    // Safety: the call reads the given number of groups, and keeps no pointer.
+    _ = try check(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
+  }
+
+  /// Drops the capabilities that `become` has kept, in all threads. Otherwise it does nothing.
+  public static func release() {
+    precondition(clinux_release_privileges() == 0, "a process can always drop its saved user ID")
+  }
+
+  private static func mask(of capabilities: [Capability]) -> UInt64 {
+    capabilities.reduce(0) { $0 | 1 << $1.rawValue }
+  }
+}

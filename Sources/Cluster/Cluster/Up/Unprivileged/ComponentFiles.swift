@@ -1,0 +1,206 @@
+import Base
+import CommandKit
+import Daemons
+import Linux
+import NodeAgent
+import NodeAgentCore
+import StoreServer
+
+/// The files that a component uses, as its command line names them.
+struct ComponentFiles {
+  let user: ComponentUser
+  let cluster: ClusterDirectory
+  private let arguments: [String]
+
+  /// Returns nil for a component that needs root. `arguments` begin with the subcommand.
+  init?(_ arguments: [String], in cluster: ClusterDirectory) {
+    guard let user = arguments.first.flatMap(ComponentUser.init) else { return nil }
+    (self.user, self.cluster, self.arguments) = (user, cluster, arguments)
+  }
+
+  /// Whether the component runs a user's program, which may need any file or credential of root.
+  var runsProvider: Bool { arguments.contains { $0.hasPrefix(bytes: "--load-balancer-provider") } }
+
+  // MARK: - Permissions
+
+  /// Gives the component's keys to its user.
+  func grantKeys() throws(Errno) {
+    try grantListing(of: cluster.pki)
+    var keys = namedFiles
+    // An add-on's kubeconfig names its keys.
+    for name in paths(of: "kubeconfig").compactMap({ $0.split(byte: "/").dropLast().last }) {
+      let directory = "\(cluster.pki)/addons/\(name)"
+      keys += try Files.list(directory).map { "\(directory)/\($0)" }
+    }
+    for key in keys where isInPKI(key) && key.hasSuffix(bytes: ".key") {
+      if key == cluster.key(PKIDirectory.serviceAccounts) {
+        try Self.setAccess(key, user: 0, group: ComponentUser.tokenGroup, mode: 0o640)
+      } else {
+        try Self.setAccess(key, user: user.id, group: user.id, mode: 0o600)
+      }
+    }
+  }
+
+  /// Creates the files that the component writes, and gives them to its user.
+  func grantState() throws {
+    for path in stateDirectories {
+      try Files.makeFolders(path)
+      try grantTree(try resolvedFolder(path))
+    }
+    for path in stateFiles {
+      try Files.open(path, [.read, .create]).close()
+      try Files.setOwner(path, user: user.id, group: user.id)
+    }
+    for path in paths(of: "data-dir").compactMap(StoreProcess.sharedMemoryFile)
+    where (try? Files.status(path, followLinks: false).owner) == 0 {
+      try Files.setOwner(path, user: user.id, group: user.id)
+    }
+    for path in readDirectories {
+      try Files.makeFolders(path)
+      try Self.setAccess(path, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
+    }
+    try grantAuditLog()
+  }
+
+  private func grantListing(of directory: String) throws(Errno) {
+    try Self.setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
+    for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
+      // Another process may be renaming a file.
+      guard let status = try? Files.status(path, followLinks: false) else { continue }
+      if status.kind == .folder {
+        try grantListing(of: path)
+      } else if status.mode & 0o004 == 0,
+        [".crt", ".pub", ".denied.json"].contains(where: path.hasSuffix)
+      {
+        try Files.setMode(path, 0o644)
+      }
+    }
+  }
+
+  private func grantTree(_ path: String) throws(Errno) {
+    try DirectoryWalk.visit(path) { entry throws(Errno) in
+      if entry.status.owner != user.id { try entry.setOwner(user.id) }
+    }
+    try Files.setOwner(path, user: user.id, group: user.id)
+  }
+
+  /// Rotation needs write access to the log's directory, and so to all files in it.
+  private func grantAuditLog() throws {
+    guard let path = auditLog, let name = path.split(byte: "/").last else { return }
+    let directory = try resolvedFolder(Files.folder(of: path))
+    try Files.makeFolders(directory)
+    let stem = String(name.split(atLast: ".")?.before ?? name)
+    let entries = try Files.list(directory).map { "\(directory)/\($0)" }
+    let logs = entries.filter {
+      $0.hasPrefix(bytes: "\(directory)/\(stem)") && !namedInputs.contains($0)
+    }
+    let isPublic = try Files.status(directory).mode & 0o002 != 0
+    guard isPublic || entries.count == logs.count else {
+      throw CommandError(
+        "the audit log must have a directory of its own, and \(directory) has other files")
+    }
+    for path in logs + (isPublic ? [] : [directory]) {
+      try Files.setOwner(path, user: user.id, group: user.id)
+    }
+  }
+
+  private static func setAccess(_ path: String, user: UInt32, group: UInt32, mode: UInt32)
+    throws(Errno)
+  {
+    let status = try Files.status(path)
+    guard (status.owner, status.group, status.mode) != (user, group, mode) else { return }
+    let file = try Files.open(path, .read)
+    try Files.setOwner(try Files.linkTarget(file.procPath), user: user, group: group)
+    try Files.setMode(path, mode)
+    try file.close()
+  }
+
+  // MARK: - The root directory
+
+  /// Adds the files to the root. Returns those of the user's files that it had to copy.
+  func add(to root: borrowing PrivateRoot) throws -> [String] {
+    var copies: [String] = []
+    for path in namedInputs {
+      let directory = Files.folder(of: path)
+      if try path.hasPrefix(bytes: cluster.path + "/") || !Self.isReadableByAll(path) {
+        copies.append(path)
+      } else if !["/", "/etc"].contains(directory) {
+        // The directory shows the file also after it was replaced.
+        try root.add(directory, isWritable: false)
+      }
+    }
+    for path in [auditLog].compactMap(\.self) {
+      try root.add(Files.folder(of: path), isWritable: true)
+    }
+    for path in [cluster.pki] + readDirectories { try root.add(path, isWritable: false) }
+    for path in stateDirectories + stateFiles + paths(of: "upstream-netns") {
+      try root.add(path, isWritable: true)
+    }
+    for path in copies { try root.add(try Files.read(path), at: path) }
+    // A key that links to another disk is not in `pki`.
+    for key in namedFiles
+    where try isInPKI(key) && Files.status(key, followLinks: false).kind == .link {
+      try root.add(try Files.read(key), at: try Self.resolved(key))
+    }
+    return copies.filter { !$0.hasPrefix(bytes: cluster.path + "/") }
+  }
+
+  private static func isReadableByAll(_ path: String) throws -> Bool {
+    let directory = Files.folder(of: path)
+    // A link may lead to a directory that the root does not have.
+    guard try directory == "/etc" || resolved(path) == path else { return false }
+    return try Files.status(path).mode & 0o004 != 0 && Files.status(directory).mode & 0o001 != 0
+  }
+
+  private static func resolved(_ path: String) throws(Errno) -> String {
+    let file = try Files.open(path, .read)
+    defer { extendLifetime(file) }
+    return try Files.linkTarget(file.procPath)
+  }
+
+  // MARK: - The command line
+
+  private var stateDirectories: [String] { paths(of: "data-dir") + paths(of: "history-dir") }
+
+  private var stateFiles: [String] { paths(of: "lease-file").flatMap { [$0, $0 + ".crashes"] } }
+
+  private var readDirectories: [String] {
+    paths(of: "agent-dir").map { ResolverLinks(nodeFolder: $0).path }
+      + paths(of: "cluster-dir").map(StatusProgram.socketDirectory)
+  }
+
+  private var auditLog: String? {
+    paths(of: "audit-log-path").last.flatMap { $0 == "/dev/null" ? nil : $0 }
+  }
+
+  /// The files that the component only reads, other than those in `pki`.
+  private var namedInputs: [String] {
+    let others = Set(stateFiles + paths(of: "audit-log-path") + paths(of: "upstream-netns"))
+    let implied =
+      ["SSL_CERT_FILE", "OPENSSL_CONF"].compactMap(Machine.environmentValue)
+      + (user == .apiServer ? [cluster.schedulerFile] : [])
+    return (namedFiles + implied.filter(Files.exists)).filter {
+      !isInPKI($0) && !others.contains($0)
+    }
+  }
+
+  /// The regular files that appear in any argument.
+  private var namedFiles: [String] {
+    let words = arguments.flatMap { word -> [String] in
+      let value = String(word.split(atFirst: "=")?.after ?? "")
+      return [word, value] + value.split(byte: ",").map(String.init)
+    }
+    return Set(words).sorted().filter {
+      $0.hasPrefix(bytes: "/") && (try? Files.status($0).kind) == .file
+    }
+  }
+
+  private func paths(of flag: String) -> [String] {
+    let values = zip([""] + arguments, arguments).compactMap { previous, word in
+      previous == "--\(flag)" ? word : word.removingPrefix("--\(flag)=").map { String($0) }
+    }
+    return values.filter { $0.hasPrefix(bytes: "/") }
+  }
+
+  private func isInPKI(_ path: String) -> Bool { path.hasPrefix(bytes: cluster.pki + "/") }
+}

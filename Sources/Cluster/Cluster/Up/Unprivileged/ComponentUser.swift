@@ -1,0 +1,23 @@
+/// The user as which a kind of component runs, by its subcommand. Its group has the same ID.
+///
+/// The IDs are in a range that neither Debian nor systemd allocates. They own stored files, so the
+/// cases must keep their order.
+enum ComponentUser: String, CaseIterable {
+  case store
+  case apiServer = "apiserver"
+  case controllerManager = "controller-manager"
+  case scheduler, dns, monitor, acme, rollout, pipeline
+  case marathon = "marathon-server"
+  case offers
+
+  /// The group of all components. It can list `pki`, and read the certificates.
+  static let commonGroup: UInt32 = 60_900
+  /// The group that can read the key of service account tokens.
+  static let tokenGroup: UInt32 = 60_901
+
+  var id: UInt32 { 60_910 + UInt32(Self.allCases.prefix { $0 != self }.count) }
+
+  var groups: [UInt32] {
+    [Self.commonGroup] + (self == .apiServer || self == .controllerManager ? [Self.tokenGroup] : [])
+  }
+}

@@ -1,0 +1,55 @@
+import Base
+import CommandKit
+import Daemons
+import EventLoop
+import Linux
+
+/// Runs `keelson status` in the cluster supervisor for the dashboard and the monitor, which lack
+/// the privileges. There is one socket for each output format, so that root reads no request.
+final class StatusSockets {
+  private let directory: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  private var listeners: [TCPListener] = []
+  /// The start time of each running child.
+  private var children: [Int32: Instant] = [:]
+
+  private static let childrenMax = 8
+
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
+  }
+
+  /// Listens unless it does already, and ends the children that have exceeded their time.
+  func maintain() {
+    for (pid, start) in children where loop.now - start > StatusProgram.timeout {
+      // It is not reaped yet, so the PID is still its own.
+      try? Process(pid: pid).signal(.kill)
+    }
+    guard listeners.isEmpty, Machine.userID == 0 else { return }
+    do {
+      try Files.makeFolders(StatusProgram.socketDirectory(in: directory.path))
+      listeners = try StatusProgram.Format.allCases.map(listen)
+    } catch {
+      logger.warn(
+        "failed to serve the cluster status to the dashboard and the monitor", ["error": error])
+    }
+  }
+
+  func childExited(_ pid: Int32) { children[pid] = nil }
+
+  private func listen(for format: StatusProgram.Format) throws(Errno) -> TCPListener {
+    let program = StatusProgram(directory: directory.path, format: format)
+    let socket = try Socket.listen(atPath: program.socketPath)
+    // The directory's permissions decide who can connect.
+    try Files.setMode(program.socketPath, 0o666)
+    return try TCPListener(socket, at: .anyV4, loop: loop) { [weak self] client, _ in
+      guard let self, children.count < Self.childrenMax else { return }
+      var specification = program.specification
+      specification.descriptors = [nil, client.rawValue, nil]
+      // The client reports an empty response as a failure.
+      if let child = try? Process.spawn(specification) { children[child.pid] = loop.now }
+      extendLifetime(client)
+    }
+  }
+}

@@ -1,0 +1,94 @@
+import Base
+import CommandKit
+import EventLoop
+import Linux
+
+/// The change of a supervised component from root to its own user and root directory.
+///
+/// The component makes the change itself, so that it works under a supervisor of any version, and
+/// in a static pod.
+public enum UnprivilegedStart {
+  /// The last flag of such a command line. Its value is the cluster directory.
+  static let flag = "--unprivileged"
+
+  /// Returns the arguments with the flag, if the subcommand can run without root.
+  static func requested(for arguments: [String], in cluster: ClusterDirectory) -> [String] {
+    let applies = Machine.userID == 0 && ComponentFiles(arguments, in: cluster) != nil
+    return arguments + (applies ? [flag, cluster.path] : [])
+  }
+
+  /// Makes the change if the arguments have the flag, and returns them without it.
+  public static func perform(ifRequestedBy arguments: [String]) throws -> [String] {
+    guard let index = arguments.dropLast().lastIndex(of: flag),
+      arguments.first.flatMap(ComponentUser.init) != nil
+    else { return arguments }
+    let rest = Array(arguments[..<index] + arguments[(index + 2)...])
+    guard let files = ComponentFiles(rest, in: try ClusterDirectory(arguments[index + 1])) else {
+      return rest
+    }
+    let logger = Logger(files.user.rawValue, minimum: .info)
+    let root: PrivateRoot
+    do {
+      root = try prepare(files)
+    } catch {
+      // An upgrade must not stop a cluster whose host cannot do this. `doctor` reports it.
+      logger.warn(warning, ["reason": (error as? CommandError)?.message ?? "\(error)"])
+      return rest
+    }
+    for path in try files.add(to: root) {
+      logger.warn(
+        "using a copy of a file that not all users can read; restart this component after you change it",
+        ["path": path])
+    }
+    try root.enter()
+    try Privileges.become(
+      files.user.id, groups: files.user.groups, keeping: capabilities(of: files.user))
+    return rest
+  }
+
+  private static let warning = "cannot drop privileges; running as root"
+
+  /// Describes the components that run as root although they should not, or returns nil.
+  static func problem(in cluster: ClusterDirectory) throws -> (text: String, fix: String)? {
+    let processes = try ClusterProcesses(folder: cluster)
+    let privileged = try ClusterFiles(folder: cluster).table().rows.filter {
+      try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil
+        && processes.user(of: $0.name) == 0
+    }
+    guard let first = privileged.first else { return nil }
+    let fix =
+      first.arguments.contains(flag)
+      ? "find the reason after \"\(warning)\" in \(cluster.log(of: first.name)), and its fix in "
+        + "'keelson help least-privilege'"
+      : "run 'keelson upgrade apply'"
+    return ("running as root: " + privileged.map(\.name).joined(separator: ", "), fix)
+  }
+
+  private static func prepare(_ files: ComponentFiles) throws -> PrivateRoot {
+    guard Privileges.areComplete else {
+      throw CommandError("this host has restricted root's capabilities")
+    }
+    guard !files.runsProvider else {
+      throw CommandError("the load balancer provider is a program that may need root")
+    }
+    try files.grantState()
+    try files.grantKeys()
+    let staging = files.cluster.run + "/root"
+    try Files.makeFolders(staging)
+    return try PrivateRoot(staging: staging)
+  }
+
+  /// Returns the capabilities that a component needs until it listens: for its port, and to take
+  /// the sockets of the process that it replaces. The DNS server also enters the host's network,
+  /// and sets a receive buffer above the system's limit.
+  private static func capabilities(of user: ComponentUser) -> [Privileges.Capability] {
+    let listening: [Privileges.Capability] = [
+      .bindLowPorts, .readAnyFile, .signalAnyProcess, .traceAnyProcess,
+    ]
+    switch user {
+    case .apiServer: return listening
+    case .dns: return listening + [.administerSystem, .administerNetwork]
+    default: return []
+    }
+  }
+}
