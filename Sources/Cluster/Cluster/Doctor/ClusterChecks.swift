@@ -10,6 +10,7 @@ struct ClusterChecks {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
+  let isForProduction: Bool
 
   func run(into report: inout DoctorReport) async {
     await report.check("cluster") {
@@ -22,6 +23,7 @@ struct ClusterChecks {
       return results.isEmpty ? [.passed("'keelson status' finds no problems")] : results
     }
     guard (try? ClusterProcesses(folder: directory).isSupervised()) == true else { return }
+    await report.check("privileges") { try privileges() }
     await report.check("hosts") { try hosts() }
     await report.check("pod network") {
       let check = PodNetworkCheck(plan: plan, directory: directory, loop: loop)
@@ -29,6 +31,14 @@ struct ClusterChecks {
       guard plan.nodeSettings.usesCNIPlugins else { return [.passed(result)] }
       return [.warning(result, fix: "test connections between your pods with 'keelson net check'")]
     }
+  }
+
+  private func privileges() throws -> [CheckResult] {
+    guard Machine.userID == 0 else { return [] }
+    guard let (text, fix) = try UnprivilegedStart.problem(in: directory) else {
+      return [.passed("the store, the control plane, DNS and the add-ons run without root")]
+    }
+    return [isForProduction ? .failed(text, fix: fix) : .warning(text, fix: fix)]
   }
 
   /// Connects to each port that this host uses on the other hosts.

@@ -6,16 +6,31 @@ extension Command {
   public static let doctor = Command(
     "doctor", summary: "Check this host and the cluster, and show how to fix problems."
   ) {
-    .ofCluster("keelson doctor")
+    var flags = FlagSet.ofCluster("keelson doctor")
+    flags.declare(
+      "production", .boolean,
+      help: "also check the items of 'keelson help production'; run on a control plane host")
+    return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
         let directory = try ClusterDirectory(clusterPath(values))
         let plan = try ClusterPlan.read(directory)
+        if values.boolean("production") {
+          try ClusterPlan.existing(in: directory).requireControlPlane()
+        }
         var report = DoctorReport()
         await HostChecks(plan: plan, directory: directory).run(into: &report)
         if let plan {
-          await ClusterChecks(plan: plan, directory: directory, loop: loop).run(into: &report)
+          await ClusterChecks(
+            plan: plan, directory: directory, loop: loop,
+            isForProduction: values.boolean("production")
+          )
+          .run(into: &report)
+          if values.boolean("production") {
+            let store = StoreAccess(plan: plan, folder: directory, loop: loop)
+            await ProductionChecks(store: store).run(into: &report)
+          }
         } else {
           report.add("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
         }

@@ -7,6 +7,13 @@ enum CheckResult {
   /// A limitation that does not affect the exit code.
   case warning(String, fix: String)
   case failed(String, fix: String)
+
+  /// Passes with `text` if the condition holds, and otherwise fails with `problem` or that text.
+  static func expect(_ holds: Bool, _ text: String, else problem: String? = nil, fix: String)
+    -> CheckResult
+  {
+    holds ? .passed(text) : .failed(problem ?? text, fix: fix)
+  }
 }
 
 /// Prints the findings of `keelson doctor` as they are made, and counts the problems.

@@ -1,0 +1,157 @@
+import AddOnBundles
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import NodeAgentCore
+import StoreClient
+
+/// The items of the production checklist that concern the hosts and the cluster's settings.
+struct ProductionChecks {
+  let store: StoreAccess
+
+  private var plan: ClusterPlan { store.plan }
+
+  func run(into report: inout DoctorReport) async {
+    await report.check("availability") { availability() }
+    await report.check("boot") { try boot() }
+    await report.check("backups") { try await backups() }
+    await report.check("encryption") { try encryption() }
+    await report.check("audit") { audit() }
+    await report.check("host access") { try hostAccess() }
+    await report.check("monitoring") { try monitoring() }
+    await WorkloadChecks(store: store).run(into: &report)
+  }
+
+  private func availability() -> [CheckResult] {
+    guard let membership = plan.membership else {
+      return [
+        .failed(
+          "the cluster has one host",
+          fix: "create the cluster with 'keelson init'; see 'keelson help hosts'")
+      ]
+    }
+    let stores = plan.others(with: .store).count + (plan.roles.contains(.store) ? 1 : 0)
+    let servers = plan.others(with: .controlPlane).count + 1
+    return [
+      .expect(
+        stores == 3 || stores == 5, "store hosts: \(stores)",
+        fix: "use three or five: run 'keelson token create --roles store'"),
+      .expect(
+        servers >= 2, "control plane hosts: \(servers)",
+        fix: "use at least two: run 'keelson token create --roles control-plane'"),
+      .expect(
+        membership.apiAddress != nil || !membership.apiNames.isEmpty,
+        "the API has a virtual IP or a name", else: "clients reach the API through a single host",
+        fix: "run 'keelson up --api-address ADDRESS'"),
+    ]
+  }
+
+  private func boot() throws -> [CheckResult] {
+    let wanted = "/etc/systemd/system/multi-user.target.wants"
+    let units = Files.exists(wanted) ? try Files.list(wanted) : []
+    return [
+      .expect(
+        units.contains { $0 == "keelson.service" || $0.hasPrefix(bytes: "keelson@") },
+        "systemd starts Keelson at boot", else: "systemd does not start Keelson at boot",
+        fix: "run 'systemctl enable keelson'")
+    ]
+  }
+
+  private func backups() async throws -> [CheckResult] {
+    let settings = try await StoredBackupSettings(from: store).settings
+    guard settings.isEnabled else {
+      return [
+        .failed("scheduled backups are off", fix: "run 'keelson backups config --schedule on'")
+      ]
+    }
+    if settings.isPaused {
+      return [.failed(BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)]
+    }
+    let upload = "run 'keelson backups config --s3 s3://BUCKET/PREFIX/'"
+    var destination = CheckResult.expect(
+      settings.s3 != nil, "backups are uploaded to S3", else: "backups stay on the cluster's hosts",
+      fix: upload)
+    if settings.s3 == nil, let path = settings.directory {
+      destination = .warning("make sure that \(path) is on another machine", fix: "or " + upload)
+    }
+    return [
+      destination,
+      .expect(
+        try settings.passphrase != nil || store.folder.storeKey() != nil, "backups are encrypted",
+        else: "backups are not encrypted",
+        fix: "run 'keelson backups config --passphrase-file FILE'"),
+      settings.includesVolumes
+        ? .passed("backups include volumes")
+        : .warning(
+          "backups do not include volumes",
+          fix: "back them up separately, or run 'keelson backups config --volumes'"),
+    ]
+  }
+
+  private func encryption() throws -> [CheckResult] {
+    guard plan.roles.contains(.store) else { return [] }
+    return [
+      .expect(
+        try store.folder.storeKey() != nil, "this host has a key for the store's files",
+        else: "the store's files on this host are not encrypted",
+        fix: "run '(umask 077; openssl rand -base64 32 > \(store.folder.key("store-encryption"))); "
+          + "keelson down; keelson up'")
+    ]
+  }
+
+  private func audit() -> [CheckResult] {
+    let path = Self.value(of: "audit-log-path", in: plan.apiServerFlags) ?? ""
+    let flags = ["audit-policy-file=FILE", "audit-log-path=/var/log/keelson/audit.log"]
+    let command = command(setting: flags, with: "--apiserver-flag", saved: plan.apiServerFlags)
+    return [
+      .expect(
+        !path.isEmpty, "the API servers write an audit log", else: "there is no audit log",
+        fix: "run '\(command)'; see 'keelson help audit'")
+    ]
+  }
+
+  private func hostAccess() throws -> [CheckResult] {
+    let isOff = Self.value(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
+    let command = command(
+      setting: ["host-processes=off"], with: "--agent-flag", saved: plan.nodeSettings.agentFlags)
+    let hasToken = try JoinTokenExpiry(store.folder).isInFuture()
+    return [
+      .expect(
+        isOff, "pods cannot run directly on this host", else: "pods can run directly on this host",
+        fix: "run '\(command)'"),
+      .expect(
+        !hasToken, "no join token is valid", else: "a join token is still valid",
+        fix: "run 'keelson token list', and 'keelson token delete ID'"),
+    ]
+  }
+
+  /// The add-on runs on one host. `WorkloadChecks` finds out whether any host has it.
+  private func monitoring() throws -> [CheckResult] {
+    let host = AddOnHost(addOn: try .named("monitoring"), plan: plan, folder: store.folder)
+    guard let installation = try host.installation() else { return [] }
+    return [
+      .expect(
+        host.context(installation).settings["authentication"] == "token",
+        "the monitor requires credentials", else: "every pod can read all metrics",
+        fix: "run 'keelson addon enable monitoring --set authentication=token'")
+    ]
+  }
+
+  /// `keelson up` replaces all saved flags of a component, so its command repeats the others.
+  private func command(setting flags: [String], with option: String, saved: [String]) -> String {
+    let names = flags.map { $0.prefix { $0 != "=" } }
+    let kept = saved.map { String($0.dropFirst(2)) }.filter { flag in
+      plan.membership == nil && !names.contains(flag.prefix { $0 != "=" })
+    }
+    return (plan.membership == nil ? "keelson up" : "keelson settings set")
+      + (kept + flags).compactMap { $0.split(atFirst: "=") }.map {
+        " \(option) \($0.before)=\(String($0.after).shellWord)"
+      }.joined()
+  }
+
+  private static func value(of name: String, in flags: [String]) -> String? {
+    flags.compactMap { $0.removingPrefix("--\(name)=") }.last
+  }
+}
