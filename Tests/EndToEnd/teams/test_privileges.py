@@ -45,6 +45,8 @@ def readable(pid, paths, in_own_root):
 
 class Case(lab.Case):
     def check_users(self):
+        # A process changes its user after its start, and no command waits for that of an add-on without a port.
+        lab.until(lambda: "run without root" in self.cluster.keelson("doctor", check=False).stdout, "the change of users")
         users = {}
         for name, pid in components(self.cluster):
             if name in NEEDS_ROOT:

@@ -413,7 +413,8 @@ struct ClusterStart {
       try await readiness.awaitProcess(Membership.keeper)
       steps.done(Membership.keeper, "watching the cluster's hosts and CAs")
     }
-    if let (text, fix) = try UnprivilegedStart.problem(in: folder) {
+    // An add-on may have just started, and not have changed its user yet.
+    if let (text, fix) = try UnprivilegedStart.problem(in: folder, includingAddOns: false) {
       complain("Warning: \(text); \(fix)")
     }
   }

@@ -49,11 +49,13 @@ public enum UnprivilegedStart {
   private static let warning = "cannot drop privileges; running as root"
 
   /// Describes the components that run as root although they should not, or returns nil.
-  static func problem(in cluster: ClusterDirectory) throws -> (text: String, fix: String)? {
+  static func problem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
+    -> (text: String, fix: String)?
+  {
     let processes = try ClusterProcesses(folder: cluster)
     let privileged = try ClusterFiles(folder: cluster).table().rows.filter {
       try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil
-        && processes.user(of: $0.name) == 0
+        && (includingAddOns || !$0.isAddOn) && processes.user(of: $0.name) == 0
     }
     guard let first = privileged.first else { return nil }
     let fix =
