@@ -4,8 +4,10 @@ import Testing
 
 @testable import ImageStoreCore
 
-func proxy(for url: String, _ environment: [String: String]) throws -> ProxySettings.Proxy? {
-  try ProxySettings { environment[$0] }.proxy(for: URL(url))
+func proxy(for url: String, _ environment: [String: String]) throws -> HTTPProxy? {
+  var settings = RegistrySettings()
+  settings.proxies = HTTPProxies { environment[$0] }
+  return try settings.proxy(for: URL(url))
 }
 
 // The rules are those in the documentation of golang.org/x/net/http/httpproxy.

@@ -12,7 +12,13 @@ final class OutsideCaller {
   private let loop: EventLoop
   /// Each set of authorities has a client of its own, so that a connection that one of them has
   /// verified never serves a call that trusts another. The one that was used last comes last.
-  private var clients: [(authorities: Bytes, client: HTTPClient)] = []
+  private var clients: [Entry] = []
+
+  private struct Entry {
+    let authorities: Bytes
+    let client: HTTPClient
+    let external: ExternalHTTPClient
+  }
 
   private static let clientCountMax = 64
   /// No call waits longer. A call's own time-out ends the dialling and the handshake.
@@ -48,27 +54,35 @@ final class OutsideCaller {
     guard let port = UInt16(exactly: call.port) else {
       return fail("dial tcp: address \(call.port): invalid port")
     }
-    guard let client = client(trusting: call.authorities) else {
+    guard let entry = clients(trusting: call.authorities) else {
       return fail("unable to load root certificates: unable to parse bytes as PEM block")
     }
-    var request = HTTPClient.Request(Bytes(call.method), call.target)
-    (request.fields, request.body) = (call.fields, call.body)
-    let server = HTTPClient.Server(
-      Endpoint(host: call.address ?? call.host, port: port), named: call.host)
-    client.send(request, to: server, timeout: min(call.timeout, Self.timeoutMax)) { outcome in
+    func finish(_ outcome: HTTPClient.Outcome) {
       switch outcome {
       case .success(let answer):
         completion(.answered(APIResponse(answer.status, answer.fields, body: answer.body)))
       case .failure(let error): completion(.failed(Self.text(error, host: call.host)))
       }
     }
+    let (method, timeout) = (Bytes(call.method), min(call.timeout, Self.timeoutMax))
+    if let url = call.externalURL {
+      let request = ExternalRequest(method, url, fields: call.fields, body: call.body)
+      return entry.external.send(request, timeout: timeout, completion: finish)
+    }
+    var request = HTTPClient.Request(method, call.target, fields: call.fields, body: call.body)
+    if call.fields["user-agent"] == nil {
+      request.fields.append("user-agent", ExternalRequest.userAgent)
+    }
+    let server = HTTPClient.Server(
+      Endpoint(host: call.address ?? call.host, port: port), named: call.host)
+    entry.client.send(request, to: server, timeout: timeout, completion: finish)
   }
 
   /// Returns nil if the authorities are no certificates in PEM.
-  private func client(trusting authorities: Bytes) -> HTTPClient? {
+  private func clients(trusting authorities: Bytes) -> Entry? {
     if let index = clients.lastIndex(where: { $0.authorities == authorities }) {
       clients.append(clients.remove(at: index))
-      return clients.last?.client
+      return clients.last
     }
     var tls = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
     tls.trustedPEM = authorities
@@ -76,9 +90,11 @@ final class OutsideCaller {
     do { settings.tls = try TLSContext(tls) } catch { return nil }
     (settings.connectTimeout, settings.handshakeTimeout) = (Self.timeoutMax, Self.timeoutMax)
     if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
-    let client = HTTPClient(loop: loop, settings: settings)
-    clients.append((authorities, client))
-    return client
+    clients.append(
+      Entry(
+        authorities: authorities, client: HTTPClient(loop: loop, settings: settings),
+        external: ExternalHTTPClient(loop: loop, settings: settings)))
+    return clients.last
   }
 
   // MARK: - Failures
@@ -95,7 +111,9 @@ final class OutsideCaller {
       "EOF"
     case .unreachable(.closed(let address, let reason)):
       "dial tcp \(address): connect: \(reason.description.lowercased())"
-    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge: error.description
+    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge, .invalidProxy,
+      .rejectedByProxy:
+      error.description
     }
   }
 

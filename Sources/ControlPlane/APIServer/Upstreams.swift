@@ -207,7 +207,9 @@ final class Upstreams {
     case .unreachable(.closed(let address, let reason)):
       "dial tcp \(address): connect: \(reason)"
     case .timedOut: "net/http: timeout awaiting response headers"
-    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge: error.description
+    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge, .invalidProxy,
+      .rejectedByProxy:
+      error.description
     }
   }
 }

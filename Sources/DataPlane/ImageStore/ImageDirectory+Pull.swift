@@ -1,5 +1,6 @@
 import Base
 public import Cryptography
+import HTTP
 public import ImageStoreCore
 import Linux
 
@@ -78,7 +79,7 @@ extension RegistrySettings {
     }
     var settings = try RegistrySettings(text ?? Bytes(), file: path)
     // As in k3s, a variable with this prefix applies only to image pulls.
-    settings.proxies = ProxySettings {
+    settings.proxies = HTTPProxies {
       Machine.environmentValue("CONTAINERD_" + $0) ?? Machine.environmentValue($0)
     }
     if let cluster {

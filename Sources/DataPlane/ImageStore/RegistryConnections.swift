@@ -1,7 +1,7 @@
 public import Base
 import Cryptography
 public import HTTP
-public import ImageStoreCore
+import ImageStoreCore
 public import Transport
 
 /// The connections to a registry or an object storage service, direct or through a proxy. Several
@@ -26,11 +26,6 @@ public final class RegistryConnections: Sendable {
     public let connection: BlockingHTTPConnection
   }
 
-  /// The proxy did not forward the request.
-  public struct ProxyRefusal: Error {
-    public let status: StatusCode
-  }
-
   /// Redirects can name any number of hosts.
   private static let idleCountMax = 16
 
@@ -49,20 +44,16 @@ public final class RegistryConnections: Sendable {
   /// consumes the whole body.
   public func send<Value>(
     _ method: Bytes, _ url: URL, fields: HeaderFields, body: Bytes,
-    through proxy: ProxySettings.Proxy?, read: (Response) throws -> Value
+    through proxy: HTTPProxy?, read: (Response) throws -> Value
   ) throws -> Value {
     let origin = "\(url.scheme)://\(url.authority)"
-    // A proxy forwards plain HTTP itself, and needs the absolute URL (RFC 9112 §3.2.2).
-    let forwarder = url.scheme == "http" ? proxy : nil
-    let message = Self.message(
-      method, (forwarder == nil ? "" : origin) + url.target, host: url.authority,
-      fields: fields, body: body, proxy: forwarder)
+    let message = HTTPClient.Request(ExternalRequest(method, url, fields: fields, body: body))
     let response =
       try sendOverIdleConnection(message, to: origin)
-      ?? Self.send(message, over: connect(to: url, through: proxy))
-    if forwarder != nil, response.status.rawValue == 407 {
-      throw ProxyRefusal(status: response.status)
-    }
+      ?? Self.send(
+        message,
+        over: BlockingHTTPConnection(
+          to: url, through: proxy, tls: context(for: url), timeout: timeout))
     let value = try read(response)
     let connection = response.connection
     if connection.isReusable() {
@@ -86,33 +77,6 @@ public final class RegistryConnections: Sendable {
       guard case .cutShort = error else { throw error }
       return nil
     }
-  }
-
-  private func connect(
-    to url: URL, through proxy: ProxySettings.Proxy?
-  ) throws -> BlockingHTTPConnection {
-    let tls = try context(for: url)
-    guard let proxy else { return try BlockingHTTPConnection(to: url, tls: tls, timeout: timeout) }
-    let connection = try BlockingHTTPConnection(to: proxy.url, tls: nil, timeout: timeout)
-    guard let tls else { return connection }
-    let target = Endpoint(host: url.host, port: url.effectivePort ?? 443).description
-    let fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
-    let status = try connection.send(
-      Self.message("CONNECT", target, host: target, fields: fields, proxy: proxy)
-    ).status
-    guard (200..<300).contains(status.rawValue) else { throw ProxyRefusal(status: status) }
-    try connection.startTLS(tls, serverName: url.host)
-    return connection
-  }
-
-  private static func message(
-    _ method: Bytes, _ target: String, host: String, fields: HeaderFields, body: Bytes = Bytes(),
-    proxy: ProxySettings.Proxy?
-  ) -> HTTPClient.Request {
-    var all: HeaderFields = ["host": Bytes(host)]
-    for field in fields { all.append(field) }
-    if let value = proxy?.authorization { all.append("proxy-authorization", Bytes(value)) }
-    return HTTPClient.Request(method, target, fields: all, body: body)
   }
 
   private static func send(

@@ -78,7 +78,7 @@ final class RegistrySession: Sendable {
     _ fetch: inout RegistryFetch, into draft: BlobDraft?, store: (Bytes) throws -> Bool
   ) throws -> Step {
     let request = fetch.request(storedBytes: draft?.sizeBytes ?? 0)
-    let proxy = try settings.proxies.proxy(for: request.url)
+    let proxy = try settings.proxy(for: request.url)
     let subject = fetch.subject + (proxy.map { " through \($0)" } ?? "")
     let failure: (error: ImageError, isTemporary: Bool)
     do {
@@ -97,13 +97,13 @@ final class RegistrySession: Sendable {
         while let part = try response.connection.read(), try store(part) {}
         return .done(fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) })
       }
+    } catch HTTPClientError.rejectedByProxy(let status) {
+      let status = status.rawValue
+      failure = (.proxyRefused(subject: subject, status: status), (502...504).contains(status))
     } catch let error as HTTPClientError {
       let stalled = ImageError.stalled(subject: subject, for: settings.stallTimeout)
-      let broken = ImageError.connection(subject: subject, reason: error.reason)
+      let broken = ImageError.connection(subject: subject, reason: error.description)
       failure = (error == .timedOut ? stalled : broken, error.isTemporary)
-    } catch let refusal as RegistryConnections.ProxyRefusal {
-      let status = refusal.status.rawValue
-      failure = (.proxyRefused(subject: subject, status: status), (502...504).contains(status))
     } catch ImageError.refused(_, let status, let detail) {
       // The response to a plain HTTP request may come from the proxy itself.
       throw ImageError.refused(subject: subject, status: status, detail: detail)
@@ -128,13 +128,10 @@ extension HTTPClientError {
     case .cutShort(.tls(let error)), .unreachable(.closed(_, .tls(let error))): error == .truncated
     case .unreachable(.closed(_, .connection(let errno))): errno == .connectionReset
     case .cutShort: true
-    case .unreachable, .unsupportedScheme, .broken, .bodyTooLarge, .timedOut: false
+    case .unreachable, .unsupportedScheme, .broken, .bodyTooLarge, .timedOut, .invalidProxy,
+      .rejectedByProxy:
+      false
     }
-  }
-
-  /// The description. A failed TLS handshake in a tunnel is not reported as a truncated response.
-  fileprivate var reason: String {
-    if case .cutShort(.tls(let error)) = self { error.description } else { description }
   }
 }
 

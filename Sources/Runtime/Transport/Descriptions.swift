@@ -59,9 +59,13 @@ extension HTTPClientError: CustomStringConvertible {
         ? "cannot use an https URL because TLS is not configured for this client"
         : "unsupported URL scheme \"\(scheme)\"; use http or https"
     case .broken(let error): "the server sent an invalid HTTP/1.1 response: \(error)"
+    // A handshake in a proxy's tunnel fails in this way.
+    case .cutShort(.tls(let error)) where error != .truncated: error.description
     case .cutShort(let reason): "the response was truncated: \(reason)"
     case .bodyTooLarge(let bytesMax): "the response is larger than \(bytesMax) bytes"
     case .timedOut: "timed out waiting for a response"
+    case .invalidProxy(let error): error.description
+    case .rejectedByProxy(let status): "the proxy responded with HTTP \(status.rawValue)"
     }
   }
 }

@@ -24,6 +24,9 @@ struct IssuerKeys: Sendable {
   private(set) var triedAt: Instant?
   /// The last fetch has failed for this reason.
   private(set) var failure: String?
+  private var failureCount = 0
+  /// The delay that the issuer has requested in its last response.
+  private var retryAfter = Duration.zero
   private var state = State.resting
   /// The fetch that is under way has asked for these, the present one last.
   private var asked: [URL] = []
@@ -52,6 +55,15 @@ struct IssuerKeys: Sendable {
     self.settings = settings
   }
 
+  var problems: [Problem] {
+    guard let failure, failureCount >= 2 || keys.isEmpty else { return [] }
+    return [
+      Problem(
+        .other, "cannot fetch the signing keys of the OIDC issuer \(settings.issuer): \(failure)",
+        fix: "check the issuer, --oidc-ca-file and HTTPS_PROXY; see 'keelson help authentication'")
+    ]
+  }
+
   // MARK: - Tokens
 
   /// Returns the claims of a token that one of the present keys is known to have signed.
@@ -74,7 +86,9 @@ struct IssuerKeys: Sendable {
 
   var nextDue: Instant? {
     guard case .resting = state, let triedAt else { return nil }
-    return triedAt + (waiting.isEmpty ? Self.interval : Self.pause)
+    // Requests with an unknown token wait for the next fetch, so the issuer's delay is limited.
+    return triedAt
+      + (waiting.isEmpty ? Self.interval : max(Self.pause, min(retryAfter, .seconds(10))))
   }
 
   /// Begins a fetch if one is due. `take` is to be given the answer.
@@ -95,6 +109,10 @@ struct IssuerKeys: Sendable {
   }
 
   mutating func take(_ answer: ShellResponse, now: Instant) -> Next {
+    retryAfter = .zero
+    if case .answered(let response) = answer.outcomes.first {
+      retryAfter = RetryPolicy.retryAfter(response.fields, now: WallTime(milliseconds: 0)) ?? .zero
+    }
     switch state {
     case .resting: preconditionFailure("nothing was asked")
     case .discovering(let since):
@@ -119,7 +137,7 @@ struct IssuerKeys: Sendable {
 
   private mutating func rest(_ since: Instant, _ failure: String?) -> Next {
     defer { (state, triedAt, waiting, asked) = (.resting, since, [], []) }
-    self.failure = failure
+    (self.failure, failureCount) = (failure, failure == nil ? 0 : failureCount + 1)
     return .done(waiting: waiting, failure: failure)
   }
 
@@ -151,8 +169,7 @@ struct IssuerKeys: Sendable {
     guard asked.count <= Self.redirectCountMax else {
       throw Failure(text: "stopped after \(Self.redirectCountMax) redirects")
     }
-    let isPath = place.hasPrefix(bytes: "/") && !place.hasPrefix(bytes: "//")
-    return try get(isPath ? "https://\(last.authority)\(place)" : place)
+    return try get((try? last.following(place))?.description ?? place)
   }
 
   private mutating func get(_ text: String) throws(Failure) -> ShellRequest {
@@ -161,7 +178,7 @@ struct IssuerKeys: Sendable {
     guard url.scheme == "https" else { throw failure }
     asked.append(url)
     var call = OutsideCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
-    call.method = "GET"
+    (call.method, call.externalURL) = ("GET", url)
     call.fields = ["accept": "application/json"]
     call.authorities = settings.authorities
     return .call([call])

@@ -15,6 +15,8 @@ public struct OutsideCall: Hashable, Sendable {
   public var target: String
   /// The authorities that vouch for the server, in PEM. Where it is empty, the system's count.
   public var authorities = Bytes()
+  /// The URL of a call that may go through the host's HTTP proxy. Webhooks are called directly.
+  public var externalURL: URL?
   public var method = "POST"
   public var fields = HeaderFields()
   public var body = Bytes()

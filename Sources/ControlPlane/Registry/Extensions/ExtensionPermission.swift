@@ -41,9 +41,9 @@ public enum ExtensionPermission: Hashable, Sendable {
     (
       .clusterObject,
       """
-      access-log allow-exec-as-any-user allow-pod-sharing default-pod-security demo external-backup
-      honor-metric-labels hosts ingress-ports node node-selector pod-cidr proxy-protocol
-      reservable-storage size-not-enforced tests-of wireguard-public-key
+      access-log allow-exec-as-any-user allow-pod-sharing cordoned-for-reboot default-pod-security
+      demo external-backup honor-metric-labels hosts ingress-ports node node-selector pod-cidr
+      proxy-protocol reservable-storage size-not-enforced tests-of wireguard-public-key
       """
     ),
     (.namespaceLabel(podSharingLabel), "join-ipc join-network join-pid private-addresses"),

@@ -16,7 +16,7 @@ public struct RegistryEndpoint: Equatable, Sendable, CustomStringConvertible {
 public struct RegistrySettings: Sendable {
   /// A request fails if the server sends no data for this long.
   public private(set) var stallTimeout = Duration.seconds(60)
-  public var proxies = ProxySettings()
+  public var proxies = HTTPProxies()
   private var mirrors: [String: Mirror] = [:]
   private var servers: [String: Server] = [:]
   private var isMirrorsOnly = false
@@ -206,5 +206,17 @@ extension RegistrySettings {
       throw SettingError(path: setting.path, "must set both cert_file and key_file, or neither")
     }
     return tls
+  }
+}
+
+extension RegistrySettings {
+  /// Returns the proxy for a request. The cluster's registry is always reached directly.
+  public func proxy(for url: URL) throws(ImageError) -> HTTPProxy? {
+    if [ClusterRegistry.address, ClusterRegistry.name].contains(url.host) { return nil }
+    do {
+      return try proxies.proxy(for: url)
+    } catch {
+      throw .settings(file: error.variable, reason: error.reason)
+    }
   }
 }

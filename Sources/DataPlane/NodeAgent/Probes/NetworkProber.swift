@@ -248,7 +248,9 @@ extension HTTPClientError {
     case .unreachable(.closed(let address, .connection(let errno))): errno.probeText(address)
     case .timedOut: "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
     case .cutShort(.peer): "EOF"
-    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge: description
+    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge, .invalidProxy,
+      .rejectedByProxy:
+      description
     }
   }
 }

@@ -27,10 +27,13 @@ public final class BlockingHTTPConnection: Sendable {
 
   /// Connects to the host and port of `url` when the first request is sent. `tls` is nil for plain
   /// HTTP. `timeout` limits each wait for data, not the complete response.
-  public init(to url: URL, tls: TLSContext?, timeout: Duration) throws(Errno) {
+  public init(
+    to url: URL, through proxy: HTTPProxy? = nil, tls: TLSContext?, timeout: Duration
+  ) throws(Errno) {
     let loop = try EventLoop()
     let connection = HTTPConnection(
-      to: .init(url), keepsAlive: true, loop: loop, settings: ChannelSettings(tls: tls))
+      to: .init(url, through: proxy), keepsAlive: true, loop: loop,
+      settings: ChannelSettings(tls: tls))
     self.loop = loop
     self.timeout = timeout
     shared = LoopBound(State(connection), on: loop)
@@ -75,17 +78,6 @@ public final class BlockingHTTPConnection: Sendable {
     if case .body(let bytes) = try next() { return bytes }
     state.isReading = false
     return nil
-  }
-
-  /// Starts TLS with `serverName` after a proxy has accepted a CONNECT request (RFC 9110 §9.3.6).
-  /// The next request reports a failed handshake.
-  public func startTLS(_ context: TLSContext, serverName: String) throws(HTTPClientError) {
-    while try read() != nil {}
-    do throws(CryptoError) {
-      state.connection.startTLS(try context.makeSession(serverName: serverName))
-    } catch {
-      throw .unreachable(.channel(.crypto(error)))
-    }
   }
 
   private func next() throws(HTTPClientError) -> HTTPStreamEvent {

@@ -22,14 +22,18 @@ public struct HTTPClient: Sendable {
   public struct Server: Hashable, Sendable {
     let endpoint: Endpoint
     let name: String
+    let proxy: HTTPProxy?
 
     /// The certificate must be valid for `name`, which defaults to the endpoint's host.
-    public init(_ endpoint: Endpoint, named name: String? = nil) {
+    public init(_ endpoint: Endpoint, named name: String? = nil, through proxy: HTTPProxy? = nil) {
       self.endpoint = endpoint
       self.name = name ?? endpoint.host
+      self.proxy = proxy
     }
 
-    init(_ url: URL) { self.init(Endpoint(host: url.host, port: url.effectivePort ?? 80)) }
+    init(_ url: URL, through proxy: HTTPProxy? = nil) {
+      self.init(Endpoint(host: url.host, port: url.effectivePort ?? 80), through: proxy)
+    }
   }
 
   public struct Request: Sendable {
@@ -140,8 +144,10 @@ public struct HTTPClient: Sendable {
     _ request: Request, to server: Server, timeout: Duration,
     completion: @escaping (Outcome) -> Void
   ) {
+    let authority = "\(Endpoint(host: server.name, port: server.endpoint.port))"
     let request = request.withDefaultHost(
-      "\(Endpoint(host: server.name, port: server.endpoint.port))")
+      authority.removingSuffix(settings.tls == nil ? ":80" : ":443").map { String($0) } ?? authority
+    )
     let deadline = Machine.now() + timeout
     func attempt(over reused: HTTPConnection?) {
       let connection = reused ?? connect(to: server)

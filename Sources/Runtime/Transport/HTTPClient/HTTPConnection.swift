@@ -19,8 +19,11 @@ public final class HTTPConnection {
   private var channel: Channel?
   private var timer: LoopTimer?
   private var isPaused = false
-  /// Whether the last request was a CONNECT.
-  private var requestsTunnel = false
+  /// The TLS context for the server, until a proxy has opened a tunnel and the handshake is done.
+  private var tunnelTLS: TLSContext?
+  private var tunnelRequest: TunnelRequest?
+  /// The proxy of a plain HTTP server, which forwards each request itself.
+  private let forwarder: HTTPProxy?
   /// The owner of the channel after the server has switched protocols.
   private var successor: (any ChannelDelegate)?
 
@@ -29,7 +32,12 @@ public final class HTTPConnection {
     self.server = server
     self.keepsAlive = keepsAlive
     self.loop = loop
-    dialer = Dialer(server.endpoint, serverName: server.name, loop: loop, settings: settings) {
+    var (endpoint, settings) = (server.endpoint, settings)
+    forwarder = settings.tls == nil ? server.proxy : nil
+    if let proxy = server.proxy {
+      (endpoint, tunnelTLS) = (HTTPClient.Server(proxy.url).endpoint, settings.tls.take())
+    }
+    dialer = Dialer(endpoint, serverName: server.name, loop: loop, settings: settings) {
       self
     } completion: { [self] outcome in
       dialer = nil
@@ -91,9 +99,6 @@ public final class HTTPConnection {
     delegate.opened(channel)
   }
 
-  /// Starts TLS after a successful CONNECT. The next request reports a failed handshake.
-  func startTLS(_ session: TLSSession) { channel?.startTLS(session) }
-
   /// Closes the connection without a further event.
   public func cancel() {
     loop.preconditionOnLoop()
@@ -110,31 +115,49 @@ public final class HTTPConnection {
   ) {
     self.handler = handler
     hasReceivedBytes = false
-    requestsTunnel = request.method == "CONNECT"
-    parser.nextResponseHasNoBody = request.method == "HEAD" || requestsTunnel
+    parser.nextResponseHasNoBody = request.method == "HEAD"
     var fields = request.withDefaultHost(server.endpoint.description).fields
+    if let value = forwarder?.authorization { fields.append("proxy-authorization", Bytes(value)) }
+    // A proxy needs the absolute URL (RFC 9112 §3.2.2).
+    let origin = forwarder == nil ? "" : "http://" + (fields["host"]?.text ?? "")
     if !keepsAlive, fields["connection"] == nil { fields.append("connection", "close") }
     // Methods that define a body state its length even if it is empty (RFC 9110 §8.6).
     if !request.body.isEmpty || ["POST", "PUT", "PATCH"].contains(request.method) {
       fields.append("content-length", Bytes(String(request.body.count)))
     }
     HTTP1Writer.writeRequest(
-      method: request.method, target: Bytes(request.target), fields, into: &unsent)
+      method: request.method, target: Bytes(origin + request.target), fields, into: &unsent)
     unsent.write(request.body)
     timer = loop.schedule(after: timeout) { [self] in finish(.failed(.timedOut)) }
-    channel?.write(&unsent)
+    if tunnelTLS == nil { channel?.write(&unsent) }
+  }
+
+  private func continueTunnel(with bytes: Bytes, _ tls: TLSContext, on channel: Channel) {
+    switch tunnelRequest?.receive(bytes) {
+    case nil: break
+    case .rejected(let status): finish(.failed(.rejectedByProxy(status)))
+    case .invalid(let error): finish(.failed(.broken(error)))
+    case .open:
+      tunnelRequest = nil
+      do throws(CryptoError) {
+        channel.startTLS(try tls.makeSession(serverName: server.name))
+      } catch {
+        finish(.failed(.unreachable(.channel(.crypto(error)))))
+      }
+    }
   }
 
   private func handle(_ events: [HTTP1Event]) {
     for (index, event) in events.enumerated() {
       switch event {
+      case .response(let head) where forwarder != nil && head.status.rawValue == 407:
+        finish(.failed(.rejectedByProxy(head.status)))
       case .response(let head):
         self.head = head
         handler?(.head(head.status, head.fields))
       case .body(let bytes): handler?(.body(bytes))
       case .end:
-        // A tunnel stays open even if the proxy responds with HTTP/1.0.
-        let isPersistent = head?.keepAlive == true || requestsTunnel
+        let isPersistent = head?.keepAlive == true
         finish(.end, staysOpen: keepsAlive && isPersistent && index == events.count - 1)
       case .failed(.truncated): finish(.failed(.cutShort(.peer)))
       case .failed(let error): finish(.failed(.broken(error)))
@@ -157,7 +180,13 @@ public final class HTTPConnection {
 extension HTTPConnection: ChannelDelegate {
   public func opened(_ channel: Channel) {
     guard handler != nil else { return channel.abort() }
-    self.channel = channel
+    // A channel opens a second time after the handshake in a tunnel.
+    if exchange(&self.channel, with: channel) == nil, tunnelTLS != nil, let proxy = server.proxy {
+      var request = ByteBuffer()
+      tunnelRequest = TunnelRequest(to: "\(server.endpoint)", through: proxy, into: &request)
+      return channel.write(&request)
+    }
+    tunnelTLS = nil
     if isPaused { channel.pauseReading() }
     channel.write(&unsent)
   }
@@ -165,6 +194,7 @@ extension HTTPConnection: ChannelDelegate {
   public func received(_ bytes: Bytes, on channel: Channel) {
     // Unsolicited bytes must not become the response to the next request.
     guard handler != nil else { return cancel() }
+    if let tunnelTLS { return continueTunnel(with: bytes, tunnelTLS, on: channel) }
     hasReceivedBytes = true
     var events: [HTTP1Event] = []
     parser.receive(bytes, into: &events)

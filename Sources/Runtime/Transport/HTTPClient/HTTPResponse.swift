@@ -19,6 +19,9 @@ public enum HTTPClientError: Error, Hashable, Sendable {
   case cutShort(ChannelCloseReason)
   case bodyTooLarge(bytesMax: Int)
   case timedOut
+  case invalidProxy(HTTPProxy.Invalid)
+  /// The proxy did not forward the request.
+  case rejectedByProxy(StatusCode)
 }
 
 /// A part of a response that is read as it arrives.

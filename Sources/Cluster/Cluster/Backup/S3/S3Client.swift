@@ -14,7 +14,7 @@ import Transport
 struct S3Client {
   private let access: S3Access
   private let connections: RegistryConnections
-  private let proxies = ProxySettings(environment: Machine.environmentValue)
+  private let proxies = HTTPProxies(environment: Machine.environmentValue)
   private let authority: MemoryFile?
   private let hasResponded = Guarded(false)
 
@@ -24,6 +24,7 @@ struct S3Client {
     let document: S3Document
     /// The bucket's region, if the response names it.
     var region: String?
+    var retryAfter: Duration?
 
     var isTemporary: Bool {
       [408, 429, 500, 502, 503, 504].contains(status)
@@ -109,7 +110,9 @@ struct S3Client {
         if failures == Self.firstContactAttemptsMax {
           complain("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
         }
-        let delay = Self.backoff.delay(afterFailures: failures, random: &random)
+        let requested = (error as? Rejection)?.retryAfter ?? .zero
+        guard requested <= Self.retryPeriod else { throw error }
+        let delay = max(requested, Self.backoff.delay(afterFailures: failures, random: &random))
         _ = try EventLoop().run(atMost: delay) { false }
       }
     }
@@ -129,8 +132,8 @@ struct S3Client {
       throw CommandError(
         "\(subject): HTTP \(error.status) \(detail.filter { !$0.isNewline }.prefix(300))",
         advice: Self.advice(for: error))
-    } catch let error as RegistryConnections.ProxyRefusal {
-      throw CommandError("\(subject): the proxy responded with HTTP \(error.status.rawValue)")
+    } catch HTTPClientError.rejectedByProxy(let status) {
+      throw CommandError("\(subject): \(HTTPClientError.rejectedByProxy(status))")
     } catch let error as HTTPClientError {
       let advice =
         hasResponded.with { $0 }
@@ -152,7 +155,7 @@ struct S3Client {
     {
       Digest.hash($0, .sha256)
     }
-    var fields: HeaderFields = ["user-agent": Bytes("keelson/" + ProductVersion.text)]
+    var fields = HeaderFields()
     for field in signed { fields.append(Bytes(field.name), Bytes(field.value)) }
     if offset > 0 { fields.append("range", Bytes("bytes=\(offset)-")) }
     return try connections.send(
@@ -165,7 +168,8 @@ struct S3Client {
         let document = S3Document(try Self.body(of: response))
         let region = response.fields["x-amz-bucket-region"]?.text ?? document["Region"]
         throw Rejection(
-          status: status, document: document, region: region == access.region ? nil : region)
+          status: status, document: document, region: region == access.region ? nil : region,
+          retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime()))
       }
       return try read(response)
     }
@@ -183,10 +187,8 @@ struct S3Client {
   }
 
   private static func isTemporary(_ error: any Error) -> Bool {
-    if let refusal = error as? RegistryConnections.ProxyRefusal {
-      return (502...504).contains(refusal.status.rawValue)
-    }
     switch error as? HTTPClientError {
+    case .rejectedByProxy(let status): return (502...504).contains(status.rawValue)
     case .cutShort, .timedOut, .unreachable: return true
     default: return (error as? Rejection)?.isTemporary ?? false
     }

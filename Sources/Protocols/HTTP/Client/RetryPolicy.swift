@@ -1,31 +1,30 @@
-import Base
-import HTTP
+public import Base
 
 /// Decides whether and when a request is repeated after a temporary failure.
-struct RetryPolicy: Sendable {
+public struct RetryPolicy: Sendable {
   private let retriesMax: Int
   private var retries = 0
 
-  /// A longer `Retry-After` fails the pull, which is then retried with the pod's back-off.
+  /// A longer `Retry-After` ends the retries. The caller then tries again with its own backoff.
   private static let delayMax = Duration.seconds(30)
   private static let firstDelay = Duration.milliseconds(250)
   private static let months = [
     "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
   ]
 
-  init(retriesMax: Int) {
+  public init(retriesMax: Int) {
     self.retriesMax = retriesMax
   }
 
-  static func isTemporary(_ status: StatusCode) -> Bool {
+  public static func isTemporary(_ status: StatusCode) -> Bool {
     [408, 429, 500, 502, 503, 504].contains(status.rawValue)
   }
 
-  mutating func reset() { retries = 0 }
+  public mutating func reset() { retries = 0 }
 
   /// Returns the delay before the next attempt, or nil if there is none. The delay doubles with
   /// each attempt, and is at least the one that the server has requested.
-  mutating func nextDelay(atLeast requested: Duration? = nil) -> Duration? {
+  public mutating func nextDelay(atLeast requested: Duration? = nil) -> Duration? {
     guard retries < retriesMax, requested ?? .zero <= Self.delayMax else { return nil }
     defer { retries += 1 }
     return max(Self.firstDelay * (1 << retries), requested ?? .zero)
@@ -33,7 +32,7 @@ struct RetryPolicy: Sendable {
 
   /// Reads `Retry-After`, a number of seconds or a date (RFC 9110 §10.2.3). A date is compared
   /// with the server's `Date`, if present, because the clocks may differ.
-  static func retryAfter(_ fields: HeaderFields, now: WallTime) -> Duration? {
+  public static func retryAfter(_ fields: HeaderFields, now: WallTime) -> Duration? {
     guard let value = fields["retry-after"] else { return nil }
     if let seconds = UInt32(value.text) { return .seconds(seconds) }
     guard let date = time(value) else { return nil }

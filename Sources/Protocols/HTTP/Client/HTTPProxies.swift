@@ -1,22 +1,9 @@
 import Base
-public import HTTP
 
 /// The variables `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, interpreted as by Go's `net/http`.
-public struct ProxySettings: Sendable {
+public struct HTTPProxies: Sendable {
   private var variables: [String: Variable] = [:]
   private var exclusions: [Exclusion] = []
-
-  /// An HTTP proxy.
-  public struct Proxy: Equatable, Sendable, CustomStringConvertible {
-    /// The URL without credentials.
-    public let url: URL
-    /// The value of the `Proxy-Authorization` header field.
-    public let authorization: String?
-    /// The name of the environment variable that specifies this proxy.
-    public let variable: String
-
-    public var description: String { "proxy \(url) (\(variable))" }
-  }
 
   private typealias Variable = (name: String, value: String)
 
@@ -39,41 +26,14 @@ public struct ProxySettings: Sendable {
     }
   }
 
-  /// Returns the proxy for a request, or nil for a direct connection. Loopback addresses and the
-  /// cluster's registry are always reached directly. Throws if the variable is invalid.
-  public func proxy(for url: URL) throws(ImageError) -> Proxy? {
-    let isLocal =
-      ["localhost", ClusterRegistry.address, ClusterRegistry.name].contains(url.host)
-      || IPAddress(url.host)?.isLoopback == true
+  /// Returns the proxy for a request, or nil for a direct connection. Loopback addresses are always
+  /// reached directly.
+  public func proxy(for url: URL) throws(HTTPProxy.Invalid) -> HTTPProxy? {
+    let isLocal = url.host == "localhost" || IPAddress(url.host)?.isLoopback == true
     guard let variable = variables[url.scheme], !isLocal,
       !exclusions.contains(where: { Self.exclusion($0, matches: url) })
     else { return nil }
-    return try Self.proxy(variable)
-  }
-
-  private static func proxy(_ variable: Variable) throws(ImageError) -> Proxy {
-    // The value may contain a password, so errors do not repeat it.
-    let invalid = ImageError.settings(
-      file: variable.name,
-      reason: "the proxy must have the form http://HOST:PORT or http://USER:PASSWORD@HOST:PORT; "
-        + "https:// and socks5:// proxies are not supported")
-    let lacksScheme = !variable.value.contains(bytes: "://")
-    let (scheme, rest) = ((lacksScheme ? "http://" : "") + variable.value).cut(at: ":")
-    guard scheme.lowercased() == "http", let authority = rest?.removingPrefix("//") else {
-      throw invalid
-    }
-    let parts = authority.split(atLast: "@")
-    let host = (parts.map { String($0.after) } ?? authority).cut(at: "/").before
-    guard let url = URL(web: "http://" + host) else { throw invalid }
-    guard let (user, password) = parts?.before.cut(at: ":") else {
-      return Proxy(url: url, authorization: nil, variable: variable.name)
-    }
-    let encoded = Array("\(user):\(password ?? "")".utf8)
-    guard let pair = PercentEncoding.decoded(encoded[...], plusIsSpace: false) else {
-      throw .settings(file: variable.name, reason: "write % as %25 in the user name and password")
-    }
-    return Proxy(
-      url: url, authorization: "Basic " + Base64.encode(Bytes(pair)), variable: variable.name)
+    return try HTTPProxy(variable.value, variable: variable.name)
   }
 
   private static func exclusion(_ entry: String) -> Exclusion? {
