@@ -36,6 +36,7 @@ public struct Errno: Error, Hashable, Sendable {
   public static let tooManyOpenFiles = Errno(rawValue: 24)
   public static let tooManyOpenFilesInSystem = Errno(rawValue: 23)
   public static let noSpace = Errno(rawValue: 28)
+  public static let readOnly = Errno(rawValue: 30)
   public static let brokenPipe = Errno(rawValue: 32)
   public static let folderNotEmpty = Errno(rawValue: 39)
   public static let badMessage = Errno(rawValue: 74)

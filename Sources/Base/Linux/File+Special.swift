@@ -65,3 +65,16 @@ extension FileDescriptor {
   /// A path that leads this process to the very same file, as long as the descriptor is open.
   public var procPath: String { "/proc/self/fd/\(rawValue)" }
 }
+
+extension Files {
+  /// Returns the error if a file's file system is read-only or has failed. Nothing is written.
+  /// After an error, ext4 rejects writes although its mount options may still say `rw`.
+  public static func writeFailure(ofExisting path: String) -> Errno? {
+    do throws(Errno) {
+      _ = try open(path, .write)
+      return nil
+    } catch {
+      return error == .readOnly || error == .inputOutput ? error : nil
+    }
+  }
+}

@@ -33,6 +33,7 @@ public final class APIServer {
   private var upstreams: Upstreams?
   private var page: DashboardRequests?
   private var history: HistoryService?
+  private var issuerChecks: RepeatingTimer?
   private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
@@ -97,6 +98,11 @@ public final class APIServer {
     history = try configuration.history.map { history throws(Errno) in
       try HistoryService(
         history, store: caller, desk: desk, metrics: metrics.registry, loop: loop, logger: logger)
+    }
+    if host.core.issuerProblems != nil {
+      issuerChecks = loop.scheduleRepeating(every: .seconds(5)) {
+        ProcessProblems.set(host.core.issuerProblems ?? [], of: "issuer")
+      }
     }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
@@ -270,6 +276,7 @@ public final class APIServer {
   // MARK: - The end
 
   private func finish() {
+    issuerChecks?.cancel()
     guard let caller else { return }
     host.close()
     page?.close()

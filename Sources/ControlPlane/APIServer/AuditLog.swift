@@ -64,6 +64,7 @@ final class AuditLog {
     } completion: { [self] failure in
       isWriting = false
       if let failure { lose(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
+      if !isFailing { ProcessProblems.set([], of: "audit") }
       write()
     }
   }
@@ -73,6 +74,10 @@ final class AuditLog {
     if !isFailing {
       logger.warn(
         "failed to write to the audit log; audit events are being dropped", ["reason": reason])
+      let problem = Problem(
+        .other, "audit events are being dropped: \(reason)",
+        fix: "check the disk and the permissions of --audit-log-path")
+      ProcessProblems.set([problem], of: "audit")
     }
     isFailing = true
   }

@@ -119,6 +119,10 @@ public struct APICore: Core, Sendable {
   var access = AccessRules()
   var tokens = TokenCache()
   var issuerKeys: IssuerKeys?
+
+  /// The problems with the OIDC issuer, or nil if none is configured.
+  public var issuerProblems: [Problem]? { issuerKeys?.problems }
+
   var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl

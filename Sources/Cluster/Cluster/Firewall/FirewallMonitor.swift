@@ -17,6 +17,12 @@ final class FirewallMonitor {
   /// The state in which each table was last found to be up to date.
   private var verified: [FirewallTable: State] = [:]
   private var lastErrors: [FirewallTable?: String] = [:]
+  /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
+  private var lastingErrors: [FirewallTable?: Problem] = [:] {
+    didSet {
+      ProcessProblems.set(lastingErrors.values.sorted { $0.message < $1.message }, of: "firewall")
+    }
+  }
 
   private struct State: Equatable {
     let version: [Bytes]?
@@ -50,9 +56,12 @@ final class FirewallMonitor {
     generation = NFTablesReader.generation()
     loggingErrors(of: nil) {
       let tables = try FirewallTable.present()
+      lastingErrors = lastingErrors.filter { error in
+        error.key == nil || tables.contains { $0.table == error.key }
+      }
       guard !tables.isEmpty, let plan = try ClusterPlan.read(directory) else { return }
       let firewall = HostFirewall(plan: plan, directory: directory)
-      guard firewall.isManaged else { return }
+      guard firewall.isManaged else { return lastingErrors = [:] }
       let rules = try firewall.wantedRules()
       for (table, version) in tables where verified[table] != State(version: version, rules: rules)
       {
@@ -75,9 +84,15 @@ final class FirewallMonitor {
   private func loggingErrors(of table: FirewallTable?, _ body: () throws -> Void) {
     do {
       try body()
-      lastErrors[table] = nil
+      (lastErrors[table], lastingErrors[table]) = (nil, nil)
     } catch {
-      guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else { return }
+      guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else {
+        let known = error as? CommandError
+        lastingErrors[table] = Problem(
+          .other, "cannot update the host firewall: \(known?.message ?? "\(error)")",
+          fix: [known?.advice ?? "", "see 'keelson help firewalls'"].filter { !$0.isEmpty }[0])
+        return
+      }
       logger.warn(
         "failed to update the cluster's rules in the host firewall", ["error": "\(error)"])
     }

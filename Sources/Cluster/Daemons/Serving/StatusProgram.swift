@@ -16,7 +16,7 @@ public struct StatusProgram: Sendable {
     case json, prometheus
   }
 
-  public static let timeout = Duration.seconds(14)
+  public static let timeout = Duration.seconds(30)
 
   public init(directory: String, format: Format) {
     (self.directory, self.format) = (directory, format)

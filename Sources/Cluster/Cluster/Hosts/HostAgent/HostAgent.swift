@@ -28,6 +28,7 @@ actor HostAgent: LoopActor {
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
   private var lastComplaints: [Job: String] = [:]
+  private var standby = StandbyDecision()
   /// These jobs have had news since they last began.
   private var woken: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
@@ -45,6 +46,10 @@ actor HostAgent: LoopActor {
     case removal = "check whether this host was removed"
     case restoreNotice = "notify the servers that a restore has replaced"
     case servingCheck = "record that the cluster is serving"
+    case standbyMonitor = "check whether the monitor needs a standby"
+
+    /// The others also fail while another host is down, which has its own finding.
+    var isReported: Bool { [.certificates, .processes, .nodeLabel].contains(self) }
   }
 
   /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
@@ -53,6 +58,8 @@ actor HostAgent: LoopActor {
   /// Somebody may have removed a file.
   private static let restMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(2)
+  /// A job that has failed for this long is reported as a problem.
+  private static let failureDurationMin = Duration.seconds(60)
 
   init(
     folder: ClusterDirectory, loop: EventLoop, logger: Logger,
@@ -73,18 +80,28 @@ actor HostAgent: LoopActor {
 
   /// A failure that lasts is logged once.
   private func keepDoing(_ job: Job) async {
+    var failingSince: Instant?
     while true {
       let hasNews = woken.remove(job) != nil || lastComplaints[job] != nil
       var pause: Duration?
       do {
         pause = try await perform(job, hasNews: hasNews)
-        lastComplaints[job] = nil
+        (lastComplaints[job], failingSince) = (nil, nil)
+        ProcessProblems.set([], of: job.rawValue)
       } catch {
         let reason = (error as? CommandError)?.message ?? "\(error)"
         if lastComplaints.updateValue(reason, forKey: job) != reason {
           logger.warn("failed to \(job.rawValue)", ["error": reason])
         }
-        pause = Self.retryDelay
+        let since = failingSince ?? loop.now
+        if job.isReported, loop.now - since >= Self.failureDurationMin {
+          let advice = (error as? CommandError)?.advice ?? ""
+          let problem = Problem(
+            .other, "cannot \(job.rawValue): \(reason)",
+            fix: advice.isEmpty ? "see \(folder.log(of: Membership.keeper))" : advice)
+          ProcessProblems.set([problem], of: job.rawValue)
+        }
+        (pause, failingSince) = (Self.retryDelay, since)
       }
       if !woken.contains(job) { await sleep(job, for: pause) }
     }
@@ -105,6 +122,10 @@ actor HostAgent: LoopActor {
     case .removal: return try await checkRemoval()
     case .restoreNotice: return try await RestoreNotice(directory: folder, loop: loop).send()
     case .servingCheck: return try await ServingCheck(directory: folder, loop: loop).record()
+    case .standbyMonitor:
+      var decision = standby
+      defer { standby = decision }
+      return try await StandbyMonitor(directory: folder, loop: loop, logger: logger).run(&decision)
     case .processes:
       let plan = try ClusterPlan.existing(in: folder)
       for name in try await ProcessReplacement(plan: plan, folder: folder, loop: loop)
