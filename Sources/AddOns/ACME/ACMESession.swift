@@ -9,7 +9,7 @@ import Transport
 /// The requests that obtain one certificate (RFC 8555 section 7). The nodes respond to HTTP-01
 /// challenges without further setup, because they know the account's thumbprint.
 struct ACMESession {
-  private let http: HTTPClient
+  private let http: ExternalHTTPClient
   private let key: ACMEKey
   private var directory = JSONValue.null
   private var accountURL: String?
@@ -18,18 +18,31 @@ struct ACMESession {
 
   struct Failure: Error, CustomStringConvertible {
     let description: String
+    /// Whether the CA has tried to validate a host, and failed.
+    var isValidation = false
+    /// Whether the CA would reject the same request again.
+    var isPermanent = false
+    var retryAfter: Duration?
 
-    init(_ description: String) { self.description = description }
+    init(_ description: String, isValidation: Bool = false) {
+      (self.description, self.isValidation) = (description, isValidation)
+    }
+
+    init(_ response: HTTPResponse) {
+      let detail = (try? JSONValue(parsing: response.body))?["detail"]?.string ?? "no details"
+      description = "the CA returned status \(response.status.rawValue): \(detail)"
+      isPermanent = !RetryPolicy.isTemporary(response.status)
+      retryAfter = RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())
+    }
   }
 
   private static let timeout = Duration.seconds(30)
   private static let nonceRetriesMax = 20
 
   /// Creates the account, or finds the one that has the key.
-  init(server: String, email: String?, key: ACMEKey, http: HTTPClient) async throws {
+  init(server: String, email: String?, key: ACMEKey, http: ExternalHTTPClient) async throws {
     (self.http, self.key) = (http, key)
-    let response = try await http.send(
-      "GET", URL(server), fields: Self.fields, timeout: Self.timeout)
+    let response = try await get(server)
     directory = (try? JSONValue(parsing: response.body)) ?? .null
     guard directory["newOrder"]?.string != nil else {
       throw Failure("\(server) is not an ACME directory (status \(response.status.rawValue))")
@@ -41,13 +54,38 @@ struct ACMESession {
       .text
   }
 
-  /// Returns the certificate chain in PEM.
-  mutating func order(_ hosts: [String], request: Bytes) async throws -> Bytes {
+  /// Returns `url` if that order can still be completed, and otherwise the URL of a new order.
+  mutating func findOrder(at url: String?, for hosts: [String]) async throws -> String {
+    do {
+      if let url, try await JSONValue(parsing: post(to: url).body)["status"] != "invalid" {
+        return url
+      }
+    } catch let failure as Failure where failure.isPermanent {
+      // The CA has deleted the order, or it belongs to another account.
+    }
     let identifiers: [JSONValue] = hosts.map { ["type": "dns", "value": .string($0)] }
     let response = try await post(
       ["identifiers": .array(identifiers)], to: directory["newOrder"]?.string)
-    let (order, url) = (try JSONValue(parsing: response.body), response.fields["location"]?.text)
-    let authorizations = order.at("authorizations").elements.map(\.string)
+    guard let url = response.fields["location"]?.text else {
+      throw Failure("the CA's response lacks the URL of the order")
+    }
+    return url
+  }
+
+  /// Continues an order from its present status, and returns the certificate chain in PEM.
+  mutating func completeOrder(at url: String, request: Bytes) async throws -> Bytes {
+    var order = try await JSONValue(parsing: post(to: url).body)
+    if order["status"] == "pending" {
+      try await validate(order.at("authorizations").elements.map(\.string))
+      order = try await poll(url, until: "ready")
+    }
+    if order["status"] == "ready" {
+      _ = try await post(["csr": .string(Base64.encodeURL(request))], to: order["finalize"]?.string)
+    }
+    return try await post(to: poll(url, until: "valid")["certificate"]?.string).body
+  }
+
+  private mutating func validate(_ authorizations: [String?]) async throws {
     for url in authorizations {
       let authorization = try await JSONValue(parsing: post(to: url).body)
       let challenge = authorization.at("challenges").elements.first { $0["type"] == "http-01" }
@@ -56,10 +94,6 @@ struct ACMESession {
       }
     }
     for url in authorizations { _ = try await poll(url, until: "valid") }
-    _ = try await poll(url, until: "ready")
-    _ = try await post(["csr": .string(Base64.encodeURL(request))], to: order["finalize"]?.string)
-    let certificate = try await poll(url, until: "valid")["certificate"]?.string
-    return try await post(to: certificate).body
   }
 
   private mutating func poll(_ url: String?, until status: JSONValue) async throws -> JSONValue {
@@ -73,10 +107,11 @@ struct ACMESession {
         }
         let subject = object.at("identifier", "value").string ?? "the order"
         throw Failure(
-          "the CA cannot validate \(subject): \(details.first ?? object.at("status").text())")
+          "the CA cannot validate \(subject): \(details.first ?? object.at("status").text())",
+          isValidation: true)
       }
-      let seconds = response.fields["retry-after"].flatMap { Int($0.text) } ?? 1
-      try await Task.sleep(for: .seconds(min(max(seconds, 1), 30)))
+      let requested = RetryPolicy.retryAfter(response.fields, now: Machine.wallTime()) ?? .zero
+      try await Task.sleep(for: min(max(requested, .seconds(1)), .seconds(30)))
     }
     throw Failure("the CA did not complete the order within 5 minutes")
   }
@@ -88,30 +123,38 @@ struct ACMESession {
     guard let url, url.hasPrefix(bytes: "https://") else {
       throw Failure("the CA's response lacks a required HTTPS URL")
     }
-    for _ in 0..<Self.nonceRetriesMax {
+    var (retry, badNonces) = (RetryPolicy(retriesMax: 4), 0)
+    while badNonces < Self.nonceRetriesMax {
       if nonce == nil {
-        let source = try URL(directory["newNonce"]?.string ?? "")
-        nonce = try await http.send("GET", source, fields: Self.fields, timeout: Self.timeout)
-          .fields["replay-nonce"]?.text
+        nonce = try await get(directory["newNonce"]?.string ?? "").fields["replay-nonce"]?.text
       }
-      let response = try await http.send(
-        "POST", URL(url), fields: Self.fields, body: signed(payload, for: url),
-        timeout: Self.timeout)
+      let request = try ExternalRequest(
+        "POST", URL(url), fields: ["content-type": "application/jose+json"],
+        body: signed(payload, for: url))
+      nonce = nil
+      let response = try await http.send(request, timeout: Self.timeout)
       nonce = response.fields["replay-nonce"]?.text
       if response.status.rawValue < 300 { return response }
-      let problem = (try? JSONValue(parsing: response.body)) ?? .null
-      guard problem["type"] == "urn:ietf:params:acme:error:badNonce" else {
-        throw Failure(
-          "the CA returned status \(response.status.rawValue): \(problem["detail"]?.string ?? "no details")"
-        )
+      let failure = Failure(response)
+      if (try? JSONValue(parsing: response.body))?["type"] == "urn:ietf:params:acme:error:badNonce"
+      {
+        badNonces += 1
+        continue
       }
+      // A 429 without a delay is a limit that lasts for hours or days.
+      guard !failure.isPermanent, failure.retryAfter != nil || response.status.rawValue != 429,
+        let delay = retry.nextDelay(atLeast: failure.retryAfter)
+      else { throw failure }
+      try await Task.sleep(for: delay)
     }
     throw Failure("the CA rejected \(Self.nonceRetriesMax) of its own nonces")
   }
 
-  private static let fields: HeaderFields = [
-    "content-type": "application/jose+json", "user-agent": Bytes("keelson/\(ProductVersion.text)"),
-  ]
+  private func get(_ url: String) async throws -> HTTPResponse {
+    let response = try await http.get(URL(url), timeout: Self.timeout)
+    guard !RetryPolicy.isTemporary(response.status) else { throw Failure(response) }
+    return response
+  }
 
   private func signed(_ payload: JSONValue, for url: String) throws -> Bytes {
     let identity: JSONValue =

@@ -3,6 +3,7 @@ import Base
 import ControllerRuntime
 import Cryptography
 public import EventLoop
+import HTTP
 import JSON
 public import KubeClient
 import KubeClientCore
@@ -16,7 +17,7 @@ public struct CertificateIssuer: Sendable {
   private let server: String
   private let email: String?
   private let client: APIClient
-  private let http: HTTPClient
+  private let http: ExternalHTTPClient
   private let logger: Logger
 
   /// Without a `caFile`, the host's CA certificates verify the server.
@@ -25,7 +26,7 @@ public struct CertificateIssuer: Sendable {
   {
     let tls = try TLSContext(.client(trustedFile: caFile, protocols: ["http/1.1"]))
     let settings = ChannelSettings(tls: tls, workers: try WorkerPool(threads: 2))
-    http = HTTPClient(loop: client.loop, settings: settings, bodyBytesMax: 1 << 20)
+    http = ExternalHTTPClient(loop: client.loop, settings: settings, bodyBytesMax: 1 << 20)
     (self.server, self.email, self.client, self.logger) = (server, email, client, logger)
   }
 
@@ -35,10 +36,11 @@ public struct CertificateIssuer: Sendable {
       CertificateController(server: server, inspect: Self.validity), client: client, logger: logger)
     let bound = LoopBound(controller, on: client.loop)
     controller.afterDecision = {
-      for order in bound.value.decisions.takeOrders() {
+      ProcessProblems.set(bound.value.decisions.problems, of: "orders")
+      for (order, state) in bound.value.decisions.takeOrders() {
         Task(executorPreference: client.loop) {
-          await place(order)
-          client.loop.submit { bound.value.decisions.finish(order) }
+          let result = await place(order, in: state)
+          client.loop.submit { bound.value.decisions.finish(order, in: result) }
         }
       }
     }
@@ -59,29 +61,67 @@ public struct CertificateIssuer: Sendable {
     return leaf.notBefore...leaf.notAfter
   }
 
-  private func place(_ order: CertificateOrder) async {
+  /// Returns the state after the attempt.
+  private func place(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
+    var state = state
+    if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheck(order.hosts) {
+      state.selfCheckFailed(reason, at: Machine.wallTime())
+      return state
+    }
     var failure: String?
-    do { try await issue(order) } catch { failure = "\(error)" }
+    do {
+      state.begin(at: Machine.wallTime())
+      try await client.perform(state.write)
+      try await issue(order, &state)
+      state.succeeded()
+    } catch {
+      let known = error as? ACMESession.Failure
+      failure = "\(error)"
+      state.failed(
+        "\(error)", isValidation: known?.isValidation == true, retryAfter: known?.retryAfter,
+        at: Machine.wallTime())
+    }
     logger.log(
       failure == nil ? .info : .warn, failure ?? "stored a certificate",
       ["hosts": order.hosts.joined(separator: ",")])
-    for event in order.events(failure: failure, at: Machine.wallTime()) {
-      do { try await client.perform(event) } catch {
-        logger.warn("cannot create an Event", ["error": error])
+    for write in [state.write] + order.events(failure: failure, at: Machine.wallTime()) {
+      do { try await client.perform(write) } catch {
+        logger.warn("cannot record the result of an order", ["error": error])
       }
     }
+    return state
   }
 
-  private func issue(_ order: CertificateOrder) async throws {
-    let key = try PrivateKey.generate()
-    let request = try ACMEKey(key).certificateRequest(for: order.hosts)
+  /// Requests a challenge as the CA would, and returns the reason if that fails.
+  private func selfCheck(_ hosts: [String]) async -> String? {
+    let token = Hex.encode(SecureRandom.bytes(16))
+    for host in hosts {
+      do {
+        let url = try URL("http://\(host)/.well-known/acme-challenge/\(token)")
+        let response = try await http.send(ExternalRequest("GET", url), timeout: .seconds(10))
+        guard response.body.text.hasPrefix(bytes: "\(token).\(try await accountKey().thumbprint)")
+        else { return "validation has failed, and \(host) does not lead to this cluster" }
+      } catch {
+        return "validation has failed, and port 80 of \(host) is unreachable: \(error)"
+      }
+    }
+    return nil
+  }
+
+  private func issue(_ order: CertificateOrder, _ state: inout OrderState) async throws {
+    let key = try state.pending.map { try PrivateKey(pem: Bytes($0.key)) } ?? PrivateKey.generate()
     // A certificate that cannot be stored would still count against the CA's weekly limit.
     try await client.perform(order.write(chain: Bytes(), key: key.pem()).dryRun)
     var session = try await ACMESession(server: server, email: email, key: accountKey(), http: http)
-    let chain = try await session.order(order.hosts, request: request)
+    let url = try await session.findOrder(at: state.pending?.url, for: order.hosts)
+    state.pending = OrderState.Pending(url: url, key: try key.pem().text)
+    try await client.perform(state.write)
+    let chain = try await session.completeOrder(
+      at: url, request: ACMEKey(key).certificateRequest(for: order.hosts))
     guard Self.validity(of: chain, for: order.hosts) != nil,
       try Certificate(pem: chain).belongs(to: key)
     else {
+      state.pending = nil
       throw ACMESession.Failure("the CA returned a certificate for another key or other hosts")
     }
     try await client.perform(order.write(chain: chain, key: key.pem()))

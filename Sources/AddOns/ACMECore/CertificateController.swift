@@ -20,14 +20,11 @@ public struct CertificateController: Controller {
   ]
   private let server: String
   private let inspect: Inspect
-  private var attempts: [ObjectKey: (hosts: [String], count: Int, next: WallTime)] = [:]
+  private var states: [ObjectKey: OrderState] = [:]
   private var running: Set<ObjectKey> = []
-  private var due: [CertificateOrder] = []
+  private var due: [(order: CertificateOrder, state: OrderState)] = []
   private var reported: [ObjectKey: [String]] = [:]
 
-  /// The delay before each attempt. The first lets the nodes load the challenge route. The others
-  /// stay within Let's Encrypt's limit of five failed validations per hour.
-  private static let delaySeconds: [Int64] = [2, 15, 60, 240, 960, 3600]
   private static let runningMax = 4
 
   public init(server: String, inspect: @escaping Inspect) {
@@ -35,9 +32,27 @@ public struct CertificateController: Controller {
   }
 
   /// Returns the orders to place now. The caller must `finish` each of them.
-  public mutating func takeOrders() -> [CertificateOrder] { exchange(&due, with: []) }
+  public mutating func takeOrders() -> [(order: CertificateOrder, state: OrderState)] {
+    exchange(&due, with: [])
+  }
 
-  public mutating func finish(_ order: CertificateOrder) { running.remove(order.secret) }
+  public mutating func finish(_ order: CertificateOrder, in state: OrderState) {
+    running.remove(order.secret)
+    states[order.secret] = state
+  }
+
+  /// The orders that have failed repeatedly.
+  public var problems: [Problem] {
+    states.compactMap { key, state in
+      guard state.attempts >= 2, let failure = state.failure else { return nil }
+      return Problem(
+        .certificateOrder,
+        subject: Problem.subject("secret", namespace: key.namespace, name: key.name),
+        "cannot obtain the certificate for secret/\(key.name) in namespace \(key.namespace): "
+          + failure,
+        fix: "the next attempt is at \(state.nextAttempt.rfc3339); see 'keelson help acme'")
+    }.sorted { $0.subject < $1.subject }
+  }
 
   public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
@@ -55,6 +70,7 @@ public struct CertificateController: Controller {
     var step = ControllerStep()
     guard case .key(.object(let key)) = key else { return step }
     let order = CertificateOrder(key, server: server, in: cache.view)
+    let soon = WallTime(milliseconds: now.milliseconds + 500)
     step.plans["events"] = order.problems.filter { reported[key]?.contains($0) != true }.flatMap {
       order.events(failure: $0, at: now)
     }
@@ -62,27 +78,26 @@ public struct CertificateController: Controller {
     let renewal = order.currentChain.flatMap { inspect($0, order.hosts) }.map {
       WallTime(milliseconds: ($0.lowerBound.milliseconds + 2 * $0.upperBound.milliseconds) / 3)
     }
+    guard !running.contains(key) else {
+      step.wake(at: soon)
+      return step
+    }
     guard !order.hosts.isEmpty, renewal ?? now <= now else {
-      attempts[key] = nil
+      if states.removeValue(forKey: key) != nil || OrderState.stored(key, in: cache.view) != nil {
+        step.plans["state"] = [OrderState.removal(for: key)]
+      }
       if let renewal, renewal > now { step.wake(at: renewal) }
       return step
     }
-    var attempt =
-      attempts[key].flatMap { $0.hosts == order.hosts ? $0 : nil } ?? (
-        hosts: order.hosts, count: 0, next: Self.time(ofAttempt: 0, after: now)
-      )
-    if attempt.next <= now, running.count < Self.runningMax, running.insert(key).inserted {
-      due.append(order)
-      attempt.count += 1
-      attempt.next = Self.time(ofAttempt: attempt.count, after: now)
+    let state =
+      states[key].flatMap { $0.applies(to: order) ? $0 : nil }
+      ?? OrderState(of: order, in: cache.view, now: now)
+    states[key] = state
+    if state.nextAttempt <= now, running.count < Self.runningMax {
+      running.insert(key)
+      due.append((order, state))
     }
-    attempts[key] = attempt
-    step.wake(at: max(attempt.next, WallTime(milliseconds: now.milliseconds + 500)))
+    step.wake(at: max(state.nextAttempt, soon))
     return step
-  }
-
-  private static func time(ofAttempt index: Int, after now: WallTime) -> WallTime {
-    WallTime(
-      milliseconds: now.milliseconds + 1000 * delaySeconds[min(index, delaySeconds.count - 1)])
   }
 }

@@ -73,6 +73,9 @@ public struct CertificateOrder: Sendable {
     }
   }
 
+  /// The server and a checksum of the hosts.
+  var scope: String { "\(server) \(CRC32C.checksum(Bytes(hosts.joined(separator: ","))))" }
+
   /// The stored certificate, if the configured server has issued it.
   var currentChain: Bytes? {
     guard let stored, stored.meta.annotations[Self.mark] == server else { return nil }

@@ -1,0 +1,129 @@
+public import Base
+import ControllerRuntimeCore
+import JSON
+public import KubeClientCore
+import ObjectRules
+import Objects
+import ReconcilerKit
+
+/// The progress of one certificate's order. It is stored in the account's Secret, so that a restart
+/// neither resets the backoff nor discards a certificate that the CA has already issued.
+public struct OrderState: Equatable, Sendable {
+  private let secret: ObjectKey
+  /// The server and the hosts. The state does not apply after one of them has changed.
+  private let scope: String
+  /// The number of times that the CA was contacted since the last valid certificate.
+  private(set) var attempts = 0
+  private var validationFailures = 0
+  private var lastAttempt = WallTime(milliseconds: 0)
+  private(set) var nextAttempt: WallTime
+  /// The reason why the last attempt failed.
+  private(set) var failure: String?
+  /// The order that the CA has accepted and not yet completed.
+  public var pending: Pending?
+
+  public struct Pending: Equatable, Sendable {
+    public let url: String
+    /// The certificate's private key in PEM.
+    public let key: String
+
+    public init(url: String, key: String) { (self.url, self.key) = (url, key) }
+  }
+
+  /// The delay before each attempt. The first lets the nodes load the challenge route. The others
+  /// stay within Let's Encrypt's limit of five failed validations per hour, and end at one a day.
+  private static let delaySeconds: [Int64] = [
+    2, 15, 60, 240, 960, 3600, 7200, 14_400, 28_800, 57_600, 86_400,
+  ]
+  private static let retryAfterMax = Duration.seconds(7 * 86_400)
+
+  /// Returns the stored state of the order, or a new one.
+  init(of order: CertificateOrder, in view: ClusterView, now: WallTime) {
+    (secret, scope) = (order.secret, order.scope)
+    nextAttempt = Self.time(now, plus: Self.delaySeconds[0])
+    guard let json = Self.stored(secret, in: view), json["name"]?.string == secret.name,
+      json["scope"]?.string == scope
+    else { return }
+    func number(_ name: String, max limit: Int64) -> Int64 {
+      min(max(json[name]?.int64 ?? 0, 0), limit)
+    }
+    attempts = Int(number("attempts", max: 1000))
+    validationFailures = Int(number("validationFailures", max: 1000))
+    // The clock may have been wrong when the state was stored.
+    lastAttempt = WallTime(milliseconds: number("lastAttempt", max: now.milliseconds))
+    nextAttempt = WallTime(
+      milliseconds: number("nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
+    failure = json["failure"]?.string
+    if let url = json["url"]?.string, let key = json["key"]?.string {
+      pending = Pending(url: url, key: key)
+    }
+  }
+
+  func applies(to order: CertificateOrder) -> Bool { scope == order.scope }
+
+  /// Whether the add-on must reach the challenge itself before the CA is asked again. The CA is
+  /// still asked rarely, because many hosts cannot connect to their own public address.
+  public func requiresSelfCheck(at now: WallTime) -> Bool {
+    validationFailures >= 2 && now < Self.time(lastAttempt, plus: max(delaySeconds, 3600))
+  }
+
+  public mutating func selfCheckFailed(_ reason: String, at now: WallTime) {
+    (failure, nextAttempt) = (reason, Self.time(now, plus: 60))
+  }
+
+  /// Counts an attempt before it begins, so that it also counts if the process crashes.
+  public mutating func begin(at now: WallTime) {
+    attempts += 1
+    (lastAttempt, nextAttempt) = (now, Self.time(now, plus: delaySeconds))
+  }
+
+  public mutating func succeeded() { (failure, pending, validationFailures) = (nil, nil, 0) }
+
+  public mutating func failed(
+    _ reason: String, isValidation: Bool, retryAfter: Duration?, at now: WallTime
+  ) {
+    failure = reason.truncated()
+    if isValidation { (validationFailures, pending) = (validationFailures + 1, nil) }
+    let requested = min(retryAfter ?? .zero, Self.retryAfterMax).milliseconds
+    nextAttempt = max(nextAttempt, WallTime(milliseconds: now.milliseconds + requested))
+  }
+
+  private var delaySeconds: Int64 { Self.delaySeconds[min(attempts, Self.delaySeconds.count - 1)] }
+
+  private static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
+    WallTime(milliseconds: start.milliseconds + 1000 * seconds)
+  }
+
+  // MARK: - In the account's Secret
+
+  public var write: APIWrite {
+    func number(_ value: some BinaryInteger) -> JSONValue { .number(JSONNumber(Int64(value))) }
+    let json: JSONValue = [
+      "name": .string(secret.name), "scope": .string(scope), "attempts": number(attempts),
+      "validationFailures": number(validationFailures), "failure": .text(failure),
+      "lastAttempt": number(lastAttempt.milliseconds),
+      "nextAttempt": number(nextAttempt.milliseconds), "url": .text(pending?.url),
+      "key": .text(pending?.key),
+    ]
+    return Self.write(.string(Base64.encode(Bytes(json.text()))), for: secret)
+  }
+
+  static func removal(for secret: ObjectKey) -> APIWrite { write(.null, for: secret) }
+
+  static func stored(_ secret: ObjectKey, in view: ClusterView) -> JSONValue? {
+    view[ACMENames.account]?.json["data"]?[field(for: secret)]?.string.flatMap(Base64.decode)
+      .flatMap { try? JSONValue(parsing: $0) }
+  }
+
+  private static func write(_ value: JSONValue, for secret: ObjectKey) -> APIWrite {
+    let account = ACMENames.account
+    return .patch(
+      ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name),
+      ["data": .object(JSONObject([.init(name: field(for: secret), value: value)]))])
+  }
+
+  /// The name of a Secret may be too long for a key.
+  private static func field(for secret: ObjectKey) -> String {
+    "order.\(secret.namespace)." + String(CRC32C.checksum(Bytes(secret.name)), radix: 16)
+  }
+}
