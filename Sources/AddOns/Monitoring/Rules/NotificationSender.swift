@@ -16,6 +16,14 @@ final class NotificationSender {
   private let client: APIClient
   private let loop: EventLoop
 
+  private struct Message {
+    let body: String
+    let integration: Integration
+    let completion: Completion
+    /// The request that follows a redirect.
+    var request: ExternalRequest?
+  }
+
   private static let timeout = Duration.seconds(10)
 
   init(client: APIClient, loop: EventLoop) throws(Errno) {
@@ -34,9 +42,7 @@ final class NotificationSender {
     {
     case .failed(let reason): completion(.failure(reason: reason))
     case .found(let target):
-      resolve(target, of: integration, orFail: completion) { [self] addresses in
-        send(body, of: integration, to: target, at: addresses[...], completion: completion)
-      }
+      deliver(Message(body: body, integration: integration, completion: completion), to: target)
     case .needs(let path):
       list(path, orFail: completion) { [self] objects in
         post(
@@ -61,70 +67,121 @@ final class NotificationSender {
     }
   }
 
-  /// The post goes to the very addresses that were checked, since a second look-up may differ.
-  private func resolve(
-    _ target: NotificationTarget, of integration: Integration, orFail fail: @escaping Completion,
-    then proceed: @escaping ([SocketAddress]) -> Void
-  ) {
+  /// Connects to exactly the addresses that were checked, because a second lookup may differ.
+  private func deliver(_ message: Message, to target: NotificationTarget) {
+    let proxy: HTTPProxy?
+    do {
+      proxy = try target.proxy(from: HTTPProxies(environment: Machine.environmentValue))
+    } catch {
+      return message.completion(.failure(reason: error.description))
+    }
+    let isPrivileged = message.integration.origin.isPrivileged
     let (host, port) = target.address
+    // A proxy that the namespace has chosen is subject to the same rule as a server.
+    let chosenProxy = target.proxyURL == nil ? nil : proxy?.url
     loop.offload(to: dialers) {
-      Result { () throws(ResolveError) in try Resolver.resolve(host, port: port) }
-    } completion: { outcome in
+      Result { () throws(ResolveError) -> (checked: [SocketAddress], proxy: [SocketAddress]) in
+        guard proxy != nil else { return (try Resolver.resolve(host, port: port), []) }
+        // Often only the proxy can resolve external names.
+        let known = isPrivileged ? nil : try? Resolver.resolve(host, port: port)
+        guard let chosenProxy else { return (known ?? [], []) }
+        return (known ?? [], try Resolver.resolve(chosenProxy.host, port: 0))
+      }
+    } completion: { [self] outcome in
       switch outcome {
-      case .failure(let error): fail(.failure(reason: "\(DialError.unresolved(error))"))
-      case .success(let addresses):
-        let refusal = NotificationTarget.refusal(of: addresses.map(\.host.address))
-        if let refusal, !integration.origin.isPrivileged { return fail(.failure(reason: refusal)) }
-        proceed(addresses)
+      case .failure(let error):
+        message.completion(.failure(reason: "\(DialError.unresolved(error))"))
+      case .success(let (addresses, proxyAddresses)):
+        let all = (addresses + proxyAddresses).map(\.host.address)
+        if !isPrivileged, let refusal = NotificationTarget.refusal(of: all) {
+          return message.completion(.failure(reason: refusal))
+        }
+        let endpoints =
+          proxy == nil
+          ? addresses.map { Endpoint(host: $0.host.description, port: $0.port) }
+          : [Endpoint(host: host, port: port)]
+        let pinned = proxyAddresses.first.flatMap { proxy?.at($0.host.address) } ?? proxy
+        if target.mail != nil { return sendMail(message, to: target, at: addresses[...]) }
+        send(message, to: target, at: endpoints[...], through: pinned)
       }
     }
   }
 
-  /// Tries the addresses in order until one takes the connection.
-  private func send(
-    _ body: String, of integration: Integration, to target: NotificationTarget,
-    at addresses: ArraySlice<SocketAddress>,
-    completion: @escaping Completion
+  /// Tries the addresses in order until one accepts the connection.
+  private func sendMail(
+    _ message: Message, to target: NotificationTarget, at addresses: ArraySlice<SocketAddress>
   ) {
-    guard let address = addresses.first else {
-      return completion(.failure(reason: "cannot resolve \(target.address.host) to an IP address"))
+    guard var session = target.mail, let address = addresses.first else {
+      return message.completion(Self.unresolved(target))
     }
-    let tls: TargetTLS?
+    guard let tls = Self.tls(of: target, for: message) else { return }
+    session.message = message.body
+    let connection = MailConnection(
+      session, tls: tls, serverName: target.tls.serverName ?? target.url.host
+    ) { [self] answer, wasConnected in
+      guard !wasConnected, addresses.count > 1 else { return message.completion(answer) }
+      sendMail(message, to: target, at: addresses.dropFirst())
+    }
+    connection.connect(to: address, loop: loop, workers: dialers)
+  }
+
+  private func send(
+    _ message: Message, to target: NotificationTarget, at endpoints: ArraySlice<Endpoint>,
+    through proxy: HTTPProxy?
+  ) {
+    guard let endpoint = endpoints.first else { return message.completion(Self.unresolved(target)) }
+    var tls: TargetTLS?
+    if target.url.scheme == "https" {
+      guard let made = Self.tls(of: target, for: message) else { return }
+      tls = made
+    }
+    let request = message.request ?? target.request(body: message.body)
+    let server = HTTPClient.Server(
+      endpoint, named: target.tls.serverName ?? target.url.host, through: proxy)
+    ExternalHTTPClient(loop: loop, settings: ChannelSettings(tls: tls?.context, workers: dialers))
+      .send(request, to: server, timeout: Self.timeout) { [self, tls] outcome in
+        extendLifetime(tls)
+        switch outcome {
+        case .success(let response): finish(message, request, response, from: target)
+        case .failure(.unreachable) where endpoints.count > 1:
+          send(message, to: target, at: endpoints.dropFirst(), through: proxy)
+        case .failure(let error): message.completion(.failure(reason: "\(error)"))
+        }
+      }
+  }
+
+  private func finish(
+    _ message: Message, _ request: ExternalRequest, _ response: HTTPResponse,
+    from target: NotificationTarget
+  ) {
     do {
-      tls = target.url.scheme == "https" || target.mail != nil ? try TargetTLS(target.tls) : nil
+      if message.integration.followsRedirects,
+        let next = try request.redirected(by: response.status, fields: response.fields)
+      {
+        var message = message
+        message.request = next
+        return deliver(message, to: target.redirected(to: next.url))
+      }
     } catch {
-      return completion(.failure(reason: "invalid TLS configuration: \(error)"))
+      return message.completion(.failure(reason: error.description))
     }
-    if var session = target.mail, let tls {
-      session.message = body
-      let connection = MailConnection(
-        session, tls: tls, serverName: target.tls.serverName ?? target.url.host
-      ) { [self] answer, wasConnected in
-        guard !wasConnected, addresses.count > 1 else { return completion(answer) }
-        send(body, of: integration, to: target, at: addresses.dropFirst(), completion: completion)
-      }
-      return connection.connect(to: address, loop: loop, workers: dialers)
+    message.completion(
+      message.integration.answer(
+        status: Int(response.status.rawValue), body: try? JSONValue(parsing: response.body),
+        retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())))
+  }
+
+  /// Completes the message with a failure if the settings are invalid.
+  private static func tls(of target: NotificationTarget, for message: Message) -> TargetTLS? {
+    do {
+      return try TargetTLS(target.tls)
+    } catch {
+      message.completion(.failure(reason: "invalid TLS configuration: \(error)"))
+      return nil
     }
-    var channel = ChannelSettings(workers: dialers)
-    channel.tls = tls?.context
-    var request = HTTPClient.Request("POST", target.url.target)
-    request.body = Bytes(body)
-    request.fields = ["content-type": "application/json", "user-agent": "keelson-monitor"]
-    if let value = target.authorization { request.fields.append("authorization", Bytes(value)) }
-    let endpoint = Endpoint(host: address.host.description, port: address.port)
-    let server = HTTPClient.Server(endpoint, named: target.tls.serverName ?? target.url.host)
-    let connection = HTTPClient(loop: loop, settings: channel)
-    connection.send(request, to: server, timeout: Self.timeout) { [self] outcome in
-      loop.submitLocally { withExtendedLifetime(tls) { connection.close() } }
-      switch outcome {
-      case .success(let response):
-        completion(
-          integration.answer(
-            status: Int(response.status.rawValue), body: try? JSONValue(parsing: response.body)))
-      case .failure(.unreachable) where addresses.count > 1:
-        send(body, of: integration, to: target, at: addresses.dropFirst(), completion: completion)
-      case .failure(let error): completion(.failure(reason: "\(error)"))
-      }
-    }
+  }
+
+  private static func unresolved(_ target: NotificationTarget) -> Integration.Answer {
+    .failure(reason: "cannot resolve \(target.address.host) to an IP address")
   }
 }

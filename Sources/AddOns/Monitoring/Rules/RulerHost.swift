@@ -73,7 +73,7 @@ final class RulerHost {
   private func follow(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
     let host = LoopBound(host, on: loop)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
-      var (copy, isInterrupted) = (CollectionCopy(), false)
+      var (copy, isInterrupted, hasListed) = (CollectionCopy(), false, false)
       for await change in client.follow(path) {
         if case .interrupted(let failure) = change {
           if !isInterrupted {
@@ -82,8 +82,13 @@ final class RulerHost {
               ["path": path, "reason": failure])
           }
           isInterrupted = true
+          let problem = Problem(
+            .other, "no alerts are sent, because their configuration cannot be read: \(failure)",
+            fix: "check the API server, or run 'keelson addon enable monitoring' again")
+          ProcessProblems.set(hasListed ? [] : [problem], of: path)
         } else {
-          isInterrupted = false
+          (isInterrupted, hasListed) = (false, true)
+          ProcessProblems.set([], of: path)
           copy.apply(change)
           loop.submit { [objects = copy.objects] in host.value.take(event(objects)) }
         }
@@ -94,7 +99,9 @@ final class RulerHost {
 
   private func perform(_ effect: Ruler.Effect) {
     switch effect {
-    case .wake(let instant): host.wake(at: instant)
+    case .wake(let instant):
+      host.wake(at: instant)
+      ProcessProblems.set(host.core.problems, of: "notifications")
     case .save(let alerts): save(alerts)
     case .complain(let complaint): tell(complaint)
     case .evaluate(let evaluation):

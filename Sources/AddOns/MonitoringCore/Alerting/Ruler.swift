@@ -52,6 +52,8 @@ public struct Ruler: Core {
     notifier = Notifier(outboxes: saved.outboxes, externalURL: externalURL)
   }
 
+  public var problems: [Problem] { notifier.problems }
+
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.wall.milliseconds
     for event in events { take(event, now: now, into: &effects) }

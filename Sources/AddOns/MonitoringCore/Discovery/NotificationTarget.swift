@@ -11,6 +11,32 @@ public struct NotificationTarget: Sendable {
   public let tls: ScrapeTLS
   /// The SMTP transaction for an email, or nil for an HTTP request.
   public let mail: SMTPSession?
+  /// The proxy in `httpConfig`, which replaces that of the host.
+  public let proxyURL: String?
+
+  /// Returns nil for a direct connection, as for an email or a Service.
+  public func proxy(from environment: HTTPProxies) throws(HTTPProxy.Invalid) -> HTTPProxy? {
+    if let proxyURL { return try HTTPProxy(proxyURL, variable: "httpConfig.proxyURL") }
+    return mail == nil && address.host == url.host ? try environment.proxy(for: url) : nil
+  }
+
+  public func request(body: String) -> ExternalRequest {
+    var fields: HeaderFields = [
+      "content-type": "application/json", "user-agent": "keelson-monitor",
+    ]
+    if let authorization { fields.append("authorization", Bytes(authorization)) }
+    return ExternalRequest("POST", url, fields: fields, body: Bytes(body))
+  }
+
+  /// Returns the target of a redirect. The TLS settings apply only to the configured host.
+  public func redirected(to next: URL) -> NotificationTarget {
+    let (isSameHost, port) = (next.host == url.host, next.effectivePort ?? 80)
+    var settings = isSameHost ? tls : ScrapeTLS()
+    if case .pem = tls.trust { settings.trust = tls.trust }
+    return NotificationTarget(
+      url: next, address: isSameHost && port == url.effectivePort ? address : (next.host, port),
+      authorization: nil, tls: settings, mail: nil, proxyURL: proxyURL)
+  }
 
   public enum Search: Sendable {
     case found(NotificationTarget)
@@ -59,7 +85,7 @@ public struct NotificationTarget: Sendable {
       return .found(
         NotificationTarget(
           url: url, address: address, authorization: settings.authorization, tls: settings.tls,
-          mail: mail))
+          mail: mail, proxyURL: integration.proxyURL))
     } catch {
       return .failed(reason: error.message)
     }

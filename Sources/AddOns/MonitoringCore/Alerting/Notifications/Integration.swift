@@ -30,6 +30,8 @@ public struct Integration: Sendable {
   /// The result of sending one notification.
   public enum Answer: Sendable, Equatable {
     case status(Int)
+    /// The server has failed, and has specified a delay in `Retry-After`.
+    case delayed(status: Int, by: Duration)
     case delivered
     /// The server refuses this message permanently.
     case rejected(reason: String)
@@ -57,7 +59,8 @@ public struct Integration: Sendable {
       format = url.hasSuffix("/api/v2/alerts") ? .alertmanager : .webhook(alertsMax: alertsMax)
     }
     let options = [
-      "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects",
+      "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects", "proxyURL",
+      "proxyUrl",
     ]
     if let mistake = field["httpConfig"].unsupported(beside: options).first { throw mistake }
     self.origin = origin
@@ -70,8 +73,19 @@ public struct Integration: Sendable {
 
   var isAlertmanager: Bool { if case .alertmanager = format { true } else { false } }
 
+  public var followsRedirects: Bool { configuration["httpConfig"]?["followRedirects"] != false }
+
+  /// The Prometheus Operator accepts both spellings.
+  var proxyURL: String? {
+    ["proxyURL", "proxyUrl"].compactMap { configuration["httpConfig"]?[$0]?.string }
+      .first { !$0.isEmpty }
+  }
+
   /// Interprets an HTTP response. Slack's Web API reports errors with the status 200.
-  public func answer(status: Int, body: JSONValue?) -> Answer {
+  public func answer(status: Int, body: JSONValue?, retryAfter: Duration? = nil) -> Answer {
+    if let retryAfter, status == 429 || status >= 500 {
+      return .delayed(status: status, by: retryAfter)
+    }
     guard case .slack = format, body?["ok"] == false else { return .status(status) }
     return .failure(reason: "Slack returned the error \((body?["error"] ?? "").text().prefix(100))")
   }

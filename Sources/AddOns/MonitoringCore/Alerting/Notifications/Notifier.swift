@@ -1,3 +1,4 @@
+import Base
 import PromQL
 
 /// Sorts the firing alerts into the outboxes of their integrations. Times count milliseconds.
@@ -19,6 +20,21 @@ struct Notifier: Sendable {
   }
 
   var due: Int64? { integrations.compactMap { outboxes[$0.key]?.due }.min() }
+
+  /// The integrations whose notifications do not arrive.
+  var problems: [Problem] {
+    integrations.compactMap { integration in
+      outboxes[integration.key]?.problem.map { reason in
+        let origin = integration.origin
+        return Problem(
+          .notification,
+          subject: Problem.subject(
+            "alertmanagerconfig", namespace: origin.namespace, name: origin.name),
+          "notifications to \(integration.receiver) do not arrive: \(reason)",
+          fix: "check \(integration.path) of that AlertmanagerConfig; see 'keelson help alerts'")
+      }
+    }
+  }
 
   /// The messages for an integration that is gone are dropped.
   mutating func configure(_ routings: [Routing]) {
@@ -65,21 +81,25 @@ struct Notifier: Sendable {
         origin: integration.origin, reason: .notificationFailed,
         message: "\(integration.path): \(text)")
     }
+    func drop(_ reason: String) -> Complaint {
+      outboxes[integration.key]?.advance(rejection: reason)
+      return complaint("\(reason); the notification was dropped")
+    }
     let reason: String
+    var retryAfter: Duration?
     switch answer {
     case .status(200..<300), .delivered:
       outboxes[integration.key]?.advance()
       return nil
     case .status(let status) where Self.finalStatuses.contains(status):
-      outboxes[integration.key]?.advance()
-      return complaint("the webhook returned HTTP status \(status); the notification was dropped")
-    case .rejected(let reason):
-      outboxes[integration.key]?.advance()
-      return complaint("\(reason); the notification was dropped")
+      return drop("the webhook returned HTTP status \(status)")
+    case .rejected(let reason): return drop(reason)
+    case .delayed(let status, let delay):
+      (reason, retryAfter) = ("the webhook returned HTTP status \(status)", delay)
     case .status(let status): reason = "the webhook returned HTTP status \(status)"
     case .failure(let text): reason = text
     }
-    let isFirst = outboxes[integration.key]?.fail(now: now) == true
+    let isFirst = outboxes[integration.key]?.fail(reason, retryAfter: retryAfter, now: now) == true
     return isFirst ? complaint("\(reason); the notification will be retried") : nil
   }
 }

@@ -13,6 +13,10 @@ struct Outbox: Sendable {
   private var isPosting = false
   private var failures = 0
   private var retryAt = Int64.min
+  private var retryMilliseconds: Int64 = 0
+  /// The reason why messages do not arrive, from the third failure in a row or a dropped message
+  /// until the next delivery.
+  private(set) var problem: String?
 
   struct Group {
     var alerts: [Labels: Alert] = [:]
@@ -23,6 +27,7 @@ struct Outbox: Sendable {
   /// A full outbox takes no more news. Once it has room, it tells how things are then.
   private static let bytesMax = 16 << 20
   private static let retryMillisecondsMax: Int64 = 60_000
+  private static let requestedDelayMax = Duration.seconds(3600)
 
   init(groups: [Labels: Group] = [:], messages: [String] = []) {
     self.groups = groups
@@ -68,24 +73,29 @@ struct Outbox: Sendable {
 
   /// Returns the message that is to be posted now. `advance` or `fail` must follow.
   mutating func post(now: Int64) -> String? {
-    let isClockSetBack = retryAt > now + Self.retryMillisecondsMax
+    let isClockSetBack = retryAt > now + max(retryMilliseconds, Self.retryMillisecondsMax)
     guard let due, due <= now || isClockSetBack else { return nil }
     isPosting = true
     return messages[0]
   }
 
-  /// Drops the message that was posted.
-  mutating func advance() {
+  /// Removes the message that was posted. `rejection` is the reason why it was not delivered.
+  mutating func advance(rejection: String? = nil) {
     guard isPosting else { return }
+    problem = rejection
     queuedBytes -= messages.removeFirst().utf8.count
     (isPosting, failures, retryAt) = (false, 0, .min)
   }
 
   /// Waits twice as long after each failure. Returns whether it is the first one in a row.
-  mutating func fail(now: Int64) -> Bool {
-    retryAt = now + min(Self.retryMillisecondsMax, 1000 << min(failures, 16))
+  mutating func fail(_ reason: String, retryAfter: Duration?, now: Int64) -> Bool {
+    retryMilliseconds = max(
+      min(Self.retryMillisecondsMax, 1000 << min(failures, 16)),
+      min(retryAfter ?? .zero, Self.requestedDelayMax).milliseconds)
+    retryAt = now + retryMilliseconds
     isPosting = false
     failures += 1
+    if failures >= 3 || retryMilliseconds > Self.retryMillisecondsMax { problem = reason }
     return failures == 1
   }
 }
