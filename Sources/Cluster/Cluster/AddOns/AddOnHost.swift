@@ -28,6 +28,8 @@ public struct AddOnHost {
   var kubeconfig: String { path + "/kubeconfig" }
   var certificateFolder: String { "\(folder.pki)/addons/\(addOn.name)" }
   var processName: String { "addon-" + addOn.name }
+  /// This file exists while the host runs the add-on only in place of another host.
+  var standbyMarker: String { path + "/standby" }
   private var installationFile: String { path + "/addon.json" }
 
   /// Lists the add-ons of this host with their bundles. One whose file is damaged must not hold up

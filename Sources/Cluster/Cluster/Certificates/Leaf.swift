@@ -150,7 +150,9 @@ struct Leaf {
     of server: ClusterAPIServer, in plan: ClusterPlan, at outer: [String]
   ) -> [Leaf] {
     let further =
-      plan.membership.map { $0.apiNames + [$0.apiAddress?.description].compactMap(\.self) } ?? []
+      plan.membership.map {
+        $0.apiNames + [$0.apiAddress, $0.externalAddress ?? nil].compactMap { $0?.description }
+      } ?? []
     return [
       Leaf(
         name: "clients/\(server.name)", domain: .storeClients, user: server.name,

@@ -36,6 +36,11 @@ struct Elections {
   /// The reconcilers for which somebody stands.
   var reconcilers: Set<String> { Set(candidates.map(\.reconciler)) }
 
+  /// The hosts that have a candidate, in a multi-host cluster.
+  var hosts: Set<String> {
+    Set(candidates.compactMap { $0.identity.split(atLast: "@").map { String($0.after) } })
+  }
+
   /// Whether this process of the component is a candidate anywhere.
   func stands(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")

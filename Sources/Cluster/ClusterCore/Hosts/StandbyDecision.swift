@@ -1,0 +1,39 @@
+public import Base
+
+/// Decides whether a control plane host runs an add-on in place of the host that owns it.
+///
+/// The standby is the first live host by name. Two standbys only send duplicate notifications, so
+/// no lock is needed.
+public struct StandbyDecision: Sendable {
+  /// Whether this host should be the standby, and since when that has been so.
+  private var state: (isWanted: Bool, since: Instant)?
+
+  public enum Step: Equatable, Sendable {
+    /// It is repeated while the standby is wanted.
+    case start
+    case stop
+    /// This host has become the owner.
+    case keep
+  }
+
+  private static let startDelay = Duration.seconds(20)
+  /// The standby must still send that the alerts about the owner are resolved.
+  private static let stopDelay = Duration.seconds(60)
+
+  public init() {}
+
+  /// `owner` is nil if the add-on is not enabled.
+  public mutating func step(
+    own: String, owner: String?, liveHosts: Set<String>, isRunning: Bool, at now: Instant
+  ) -> Step? {
+    guard let owner, owner != own else {
+      state = nil
+      return !isRunning ? nil : owner == nil ? .stop : .keep
+    }
+    let isWanted = !liveHosts.contains(owner) && liveHosts.union([own]).min() == own
+    let since = state?.isWanted == isWanted ? state?.since ?? now : now
+    state = (isWanted, since)
+    if isWanted { return now - since >= Self.startDelay ? .start : nil }
+    return isRunning && now - since >= Self.stopDelay ? .stop : nil
+  }
+}
