@@ -9,6 +9,8 @@ struct HAProxy: Sendable {
 
   typealias Failure = ExternalDaemon.Failure
 
+  /// The file that lists the listening ports.
+  static let portsFile = "ports"
   private static let daemon = ExternalDaemon(name: "haproxy", package: "haproxy")
   /// A replaced process stays until its last connection ends, which a WebSocket may never do.
   private static let replacedMax = 64

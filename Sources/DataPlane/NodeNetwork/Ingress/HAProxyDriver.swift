@@ -32,6 +32,7 @@ struct HAProxyDriver: Sendable {
   }
 
   var pid: Int32? { running?.pid }
+  var endpoints: BackendEndpoints { running?.endpoints ?? [:] }
 
   /// An earlier proxy may have left a haproxy too.
   var mayRun: Bool { running != nil || Files.exists(haproxy.folder) }
@@ -120,5 +121,7 @@ struct HAProxyDriver: Sendable {
     running = Running(
       pid: try haproxy.start(logsAccess: table.logsAccess), table: table,
       endpoints: endpoints.filter { used.contains($0.key) })
+    let ports = table.listeningPorts.map(String.init).joined(separator: " ")
+    try Files.replace(haproxy.path(HAProxy.portsFile), with: Bytes(ports))
   }
 }

@@ -1,6 +1,7 @@
 public import Base
 public import EventLoop
 public import Linux
+import NetworkModel
 public import NodeNetworkCore
 public import StoreClient
 
@@ -17,6 +18,17 @@ public final class IngressServer {
   private let passwords: PasswordServer
   private var driver: HAProxyDriver
   private var watcher: ProcessWatcher?
+  private var certificates = ServedCertificates()
+  private var backends = BackendChecks()
+  private var backendTest: LoopTimer?
+  /// The records of the last order, and the faults of the last order that succeeded.
+  private var records: [String: IngressRecord] = [:]
+  private var faults: [String: [IngressFault]] = [:]
+  /// It runs only while the node has Ingresses.
+  private var checks: RepeatingTimer?
+  private var isProbing = false
+
+  private static let checkInterval = Duration.seconds(10)
 
   /// `followed` hears up to which revision haproxy has dropped the endpoints that have left.
   public init(
@@ -41,6 +53,12 @@ public final class IngressServer {
   /// Ends the haproxy of this thread's network namespace, and removes its files.
   public static func remove() throws(Errno) { try HAProxy().remove() }
 
+  /// The ports that the haproxy of this thread's network namespace was last started with.
+  public static func ports() -> [UInt16] {
+    let text = (try? Files.read(HAProxy().path(HAProxy.portsFile)).text) ?? ""
+    return text.split(byte: " ").compactMap { UInt16($0) }
+  }
+
   public func take(_ batch: NetworkBatch) { host.take(.batch(batch)) }
 
   /// haproxy goes on serving, and the next proxy takes it over.
@@ -49,6 +67,57 @@ public final class IngressServer {
     caller.close()
     passwords.close()
     watcher?.cancel()
+    checks?.cancel()
+    backendTest?.cancel()
+  }
+
+  /// Checks the certificates and the backends, and replaces a haproxy that no longer responds.
+  private func check() {
+    checkCertificates()
+    guard watcher != nil, let pid = driver.pid, !exchange(&isProbing, with: true) else { return }
+    loop.offload(to: worker) { [haproxy = driver.haproxy] in
+      try? haproxy.ask(BackendChecks.command)
+    } completion: { [weak self] (statistics: String?) in
+      guard let self else { return }
+      isProbing = false
+      if let statistics { return checkBackends(statistics: statistics) }
+      guard watcher != nil, driver.pid == pid else { return }
+      report(failure: "haproxy does not respond")
+      watcher.take()?.cancel()
+      restart(because: "it does not respond")
+    }
+  }
+
+  private func checkBackends(statistics: String) {
+    let targets = backends.targets(
+      statistics: statistics, endpoints: records.isEmpty ? [:] : driver.endpoints)
+    let attempts = targets.mapValues { $0.map(ConnectionAttempt.init) }
+    backendTest?.cancel()
+    backendTest = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
+      guard let self else { return }
+      backends.record(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
+      ProcessProblems.set(backends.problems { self.host.core.node(of: $1, in: $0) }, of: "backends")
+    }
+  }
+
+  private func checkCertificates() {
+    let problems = certificates.problems(of: records, faults: faults, at: Machine.wallTime())
+    ProcessProblems.set(problems, of: "served certificates")
+  }
+
+  private func report(failure: String?) {
+    let problem = failure.map {
+      Problem(
+        .ingress, "cannot serve Ingresses: \($0)",
+        fix: "fix the error; the proxy retries automatically; see 'keelson help ingress'")
+    }
+    ProcessProblems.set([problem].compactMap(\.self), of: "ingress")
+  }
+
+  private func finish(_ outcome: IngressCore.Event) {
+    if case .failed(let reason) = outcome { report(failure: reason) } else { report(failure: nil) }
+    if case .served(let new) = outcome, exchange(&faults, with: new) != new { checkCertificates() }
+    host.take(outcome)
   }
 
   private func servePasswords() {
@@ -68,14 +137,21 @@ public final class IngressServer {
   }
 
   private func serve(_ order: IngressCore.Order) {
-    guard !order.records.isEmpty || driver.mayRun else { return host.take(.served(faults: [:])) }
+    if exchange(&records, with: order.records) != order.records { checkCertificates() }
+    if records.isEmpty {
+      checks.take()?.cancel()
+      checkBackends(statistics: "")
+    } else if checks == nil {
+      checks = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.check() }
+    }
+    guard !order.records.isEmpty || driver.mayRun else { return finish(.served(faults: [:])) }
     watcher.take()?.cancel()
     loop.offload(to: worker) { [driver] in
       var next = driver
       let outcome = next.carryOut(order)
       return (next, outcome)
     } completion: { [weak self] (next: HAProxyDriver, outcome: IngressCore.Event) in
-      self?.host.take(outcome)
+      self?.finish(outcome)
       self?.goOn(with: next)
     }
   }
@@ -88,14 +164,14 @@ public final class IngressServer {
       logger.info("haproxy is running", ["pid": pid, "folder": driver.haproxy.folder])
     }
     do {
-      watcher = try ProcessWatcher(pid: pid, loop: loop) { [weak self] in self?.noteEnd() }
+      watcher = try ProcessWatcher(pid: pid, loop: loop) { [weak self] in self?.restart() }
     } catch {
-      noteEnd()
+      restart()
     }
   }
 
-  private func noteEnd() {
-    logger.warn("restarting the Ingress proxy (haproxy) because it exited")
+  private func restart(because reason: String = "it exited") {
+    logger.warn("restarting the Ingress proxy (haproxy) because \(reason)")
     driver.forgetProcess()
     host.take(.ended)
   }

@@ -37,6 +37,10 @@ struct EndpointIndex: Sendable {
     return hasChanged
   }
 
+  func node(of address: IPAddress, in service: ServiceName) -> String? {
+    slices[service]?.values.lazy.flatMap(\.endpoints).first { $0.address == address }?.node
+  }
+
   /// As at a cluster IP, terminating endpoints serve only where no other is ready.
   private func choose(for backend: IngressRoute.Backend) -> [IPEndpoint: Int] {
     var found: [EndpointsRecord.State: [(group: String?, server: IPEndpoint)]] = [:]

@@ -64,6 +64,11 @@ public struct IngressCore: Core, Sendable {
     store = IngressExchange(node: node, entropy: random.next())
   }
 
+  /// Returns the node that an endpoint of the Service is on.
+  public func node(of address: IPAddress, in service: ServiceName) -> String? {
+    endpoints.node(of: address, in: service)
+  }
+
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { take(event, now: now, &effects) }

@@ -160,6 +160,8 @@ public struct RouteTable: Equatable, Sendable {
     ]
   }
 
+  public var listeningPorts: [UInt16] { listeners.map(\.port) }
+
   var listeners: [IngressListener] {
     ownListeners + additionalListeners.keys.sorted { $0.port < $1.port }
   }

@@ -69,6 +69,13 @@ public struct IngressRecord: Hashable, Sendable {
     return String(start.split(atFirst: "_")?.after ?? start)
   }
 
+  /// Returns the object that a record's name refers to. The kind is in lowercase.
+  public static func owner(ofName name: String) -> (kind: String, namespace: String, name: String) {
+    let (start, object) = name.split(atFirst: ".") ?? (name[...], "")
+    let kind = start.split(atFirst: "_").map { String($0.before.dropLast()) } ?? "ingress"
+    return (kind, namespace(ofName: name), String(object))
+  }
+
   /// Reads a stored record, and leaves out its invalid parts.
   public init(_ json: JSONValue) {
     seniority = json["seniority"]?.int64 ?? .max

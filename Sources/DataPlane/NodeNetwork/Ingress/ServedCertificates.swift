@@ -1,0 +1,54 @@
+import Base
+import Cryptography
+import NetworkModel
+
+/// Finds the problems of the certificates that a node serves.
+struct ServedCertificates {
+  private var validities: [IngressRecord.Certificate: ClosedRange<WallTime>?] = [:]
+
+  private static let noticeMillisecondsMax: Int64 = 14 * 86_400_000
+
+  /// A certificate is expiring in the last sixth of its lifetime, but for at most two weeks. ACME
+  /// renews it earlier. `faults` are the reasons for the certificates that were not loaded.
+  mutating func problems(
+    of records: [String: IngressRecord], faults: [String: [IngressFault]], at now: WallTime
+  ) -> [Problem] {
+    let known = exchange(&validities, with: [:])
+    var found: [(time: WallTime, problem: Problem)] = []
+    for (name, record) in records.sorted(by: { $0.key < $1.key }) {
+      let (kind, namespace, object) = IngressRecord.owner(ofName: name)
+      func add(_ problem: Problem.Kind, at time: WallTime, _ state: String) {
+        let problem = Problem(
+          problem, subject: Problem.subject(kind, namespace: namespace, name: object),
+          "a TLS certificate of \(kind)/\(object) in namespace \(namespace) \(state)",
+          fix: "replace the certificate in its Secret; with ACME, see the Events of that object")
+        found.append((time, problem))
+      }
+      if let fault = faults[name]?.first(where: { $0.reason == .badCertificate }) {
+        add(.servedCertificateInvalid, at: now, "cannot be used: \(fault.message)")
+      }
+      for certificate in record.certificates where certificate.key != nil {
+        let validity = known[certificate] ?? Self.validity(of: certificate)
+        validities[certificate] = validity
+        guard let (start, end) = validity.map({ ($0.lowerBound, $0.upperBound) }) else { continue }
+        let notice = min((end.milliseconds - start.milliseconds) / 6, Self.noticeMillisecondsMax)
+        if end <= now {
+          add(.servedCertificateInvalid, at: end, "expired at \(end.rfc3339)")
+        } else if start.milliseconds - now.milliseconds > 60_000 {
+          add(.servedCertificateInvalid, at: now, "is not valid until \(start.rfc3339)")
+        } else if end.milliseconds - now.milliseconds < notice {
+          add(.servedCertificateExpiring, at: end, "expires at \(end.rfc3339)")
+        }
+      }
+    }
+    return found.sorted { $0.time < $1.time }.map(\.problem)
+  }
+
+  private static func validity(of certificate: IngressRecord.Certificate) -> ClosedRange<WallTime>?
+  {
+    guard let leaf = Base64.decode(certificate.chain).flatMap({ try? Certificate(pem: $0) }),
+      leaf.notBefore <= leaf.notAfter
+    else { return nil }
+    return leaf.notBefore...leaf.notAfter
+  }
+}

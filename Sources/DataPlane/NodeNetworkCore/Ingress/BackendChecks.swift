@@ -1,0 +1,73 @@
+public import Base
+public import NetworkModel
+
+/// Decides which of haproxy's backends are tested, and which are unreachable.
+///
+/// A backend is tested only after haproxy has failed to connect to it, and until a test succeeds.
+/// Applications that work therefore get no extra connections.
+public struct BackendChecks: Sendable {
+  /// haproxy's count of failed connections, by the name of the backend.
+  private var errors: [String: Int] = [:]
+  private var failures: [IngressRoute.Backend: Failure] = [:]
+
+  private struct Failure: Sendable {
+    var count: Int
+    var endpoint: IPEndpoint
+    var reason: String
+  }
+
+  /// haproxy responds to this command with one line for each backend.
+  public static let command = "show stat -1 2 -1"
+  private static let (failuresMin, backendsMax, endpointsMax) = (3, 32, 3)
+
+  public init() {}
+
+  /// Returns the endpoints to test now. `statistics` is the response to `command`.
+  public mutating func targets(statistics: String, endpoints: BackendEndpoints)
+    -> [IngressRoute.Backend: [IPEndpoint]]
+  {
+    let earlier = exchange(&errors, with: [:])
+    for line in statistics.split(byte: "\n") {
+      let columns = line.utf8.split(separator: 44, maxSplits: 17, omittingEmptySubsequences: false)
+        .map { String(decoding: $0, as: UTF8.self) }
+      guard columns.count > 17 else { continue }
+      // These columns are `econ`, `wretr` and `wredis`.
+      errors[columns[0]] = [13, 15, 16].reduce(0) { $0 &+ (Int(columns[$1]) ?? 0) }
+    }
+    // A reload resets the counts.
+    let suspects = endpoints.filter { backend, servers in
+      let count = errors[backend.name] ?? 0
+      return !servers.isEmpty
+        && (failures[backend] != nil || count > 0 && count != earlier[backend.name])
+    }
+    let selected = suspects.sorted { $0.key.name < $1.key.name }.prefix(Self.backendsMax)
+    return Dictionary(
+      uniqueKeysWithValues: selected.map {
+        ($0.key, Array($0.value.keys.sorted().prefix(Self.endpointsMax)))
+      })
+  }
+
+  /// Records a round. Each tested endpoint has the reason for its failure, or nil.
+  public mutating func record(_ results: [IngressRoute.Backend: [(IPEndpoint, String?)]]) {
+    let earlier = exchange(&failures, with: [:])
+    for (backend, tests) in results where tests.allSatisfy({ $1 != nil }) {
+      guard case (let endpoint, let reason?)? = tests.first else { continue }
+      failures[backend] = Failure(
+        count: (earlier[backend]?.count ?? 0) + 1, endpoint: endpoint, reason: reason)
+    }
+  }
+
+  public func problems(nodeOf: (ServiceName, IPAddress) -> String?) -> [Problem] {
+    failures.filter { $1.count >= Self.failuresMin }.map { backend, failure in
+      let service = backend.service
+      let node = nodeOf(service, failure.endpoint.address).map { " on \($0)" } ?? ""
+      return Problem(
+        .ingressBackend,
+        subject: Problem.subject("service", namespace: service.namespace, name: service.name),
+        "the Ingress proxy cannot connect to the ready endpoints of the Service \(service), such "
+          + "as \(failure.endpoint)\(node): \(failure.reason)",
+        fix: "check that the pods listen on that port, and that no NetworkPolicy or firewall rule"
+          + "\(node) blocks it")
+    }.sorted { $0.message < $1.message }
+  }
+}
