@@ -10,12 +10,31 @@ extension Inquiry {
     let (title, volume) = (claim.object.title, "persistentvolume/\(claim.volumeName)")
     switch claim.phase {
     case "Bound":
+      if let cause = nodeFailure(of: claim) {
+        return cause.causing("\(title) is bound to \(volume), but is unavailable")
+      }
       let report = volumeProblem(of: claim.object).map { ", but its node has reported: \($0)" }
       return Explanation("\(title) is bound to \(volume)" + (report ?? ""))
     case "Lost":
       return Explanation("\(title) is lost", "\(volume) was deleted or is bound to another PVC")
     default: return obstacle(to: claim, asksPods: asksPods).causing("\(title) is Pending")
     }
+  }
+
+  /// Explains why the node that has a claim's local volume does not work.
+  private func nodeFailure(of claim: VolumeClaim) -> Explanation? {
+    let terms = view[claim.volumeKey]?.json["spec"]?["nodeAffinity"]?["required"]?[
+      "nodeSelectorTerms"]
+    let term = terms?.array?.count == 1 ? terms?[0] : nil
+    let requirement = term?["matchFields"]?[0] ?? term?["matchExpressions"]?[0]
+    guard let names = requirement?["values"]?.array, names.count == 1, let node = names[0].string,
+      ["metadata.name", "kubernetes.io/hostname"].contains(requirement?["key"]?.string),
+      var cause = trouble(ofNode: node)
+    else { return nil }
+    cause.remedy =
+      "the data is only on that node, so start it again; if it is lost, restore the claim with "
+      + "'keelson restore FILE --volumes-only' (see 'keelson help volume-backups')"
+    return cause
   }
 
   /// Returns the latest problem that a node has reported for a claim's volume.

@@ -42,6 +42,7 @@ extension NodeAgent {
         policies != nil && configuration.runtime == .containers
         && !supplier.work.network.bridgeFilter.isLacking
       report.networkProblem = cni?.problem
+      report.diskProblem = storage?.diskProblem
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
       report.images = supplier.images.list().map(NodeReport.Image.init)

@@ -36,6 +36,8 @@ public final class NodeAgent {
   private var manifests: ManifestDirectory?
   private var reports: RepeatingTimer?
   private var dnsWarnings: RepeatingTimer?
+  /// It is nil until the agent has started.
+  private(set) var storage: StorageMonitor?
   /// It is nil on a node that uses no CNI plugins.
   private(set) var cni: CNIMonitor?
   var parentCgroupSettings: [CgroupValues.Setting] = []
@@ -169,6 +171,12 @@ public final class NodeAgent {
       self?.runtime?.restoreReserve()
       self?.reportNode()
     }
+    do throws(Errno) {
+      storage = try StorageMonitor(configuration, loop: loop)
+    } catch {
+      throw .system("start a thread", error)
+    }
+    storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in self?.reportNode() }
     dnsWarnings = loop.scheduleRepeating(every: .seconds(5)) { [supplier] in
       for warning in supplier.work.network.takeDNSWarnings() { supplier.apiServer.record(warning) }
     }
@@ -287,6 +295,7 @@ public final class NodeAgent {
     policies?.close()
     registration.close()
     dnsWarnings?.cancel()
+    storage?.close()
     cni?.close()
     manifests?.close()
     reports?.cancel()

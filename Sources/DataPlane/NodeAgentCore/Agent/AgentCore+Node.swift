@@ -22,7 +22,7 @@ extension AgentCore {
   mutating func reportNode(_ turn: inout Turn) {
     guard var report = node else { return }
     report.pressures = gauge.pressures
-    report.isShuttingDown = shutdown != nil
+    report.isShuttingDown = shutdown?.announcement.drains == true
     report.noteTransitions(at: turn.moment.wall)
     node = report
     reports.want(

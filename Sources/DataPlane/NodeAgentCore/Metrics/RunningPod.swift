@@ -1,4 +1,4 @@
-import Base
+public import Base
 
 /// A pod in which at least one container runs, with the names that label its metrics.
 public struct RunningPod: Sendable {
@@ -14,6 +14,21 @@ public struct RunningPod: Sendable {
   /// The name of each volume's claim, by volume name.
   let claimVolumes: [String: String]
   let startTime: WallTime?
+}
+
+extension RunningPod {
+  /// Returns a problem for each claim that is full. `measure` reads a local volume's path.
+  public func fullClaims(measure: (String) -> VolumeStats?) -> [Problem] {
+    Set(claimVolumes.values).sorted().compactMap { claim in
+      (claimStats[claim] ?? claimPaths[claim].flatMap(measure))?.shortage.map {
+        Problem(
+          .volumeFull,
+          subject: Problem.subject("persistentvolumeclaim", namespace: name.namespace, name: claim),
+          "the volume of persistentvolumeclaim/\(claim) in namespace \(name.namespace) is full: \($0)",
+          fix: "delete files from it, or raise spec.resources.requests.storage of the PVC")
+      }
+    }
+  }
 }
 
 extension AgentCore {

@@ -23,6 +23,15 @@ public struct VolumeStats: Hashable, Sendable {
     self.inodes = inodes
   }
 
+  /// What is used up, or nil if at least 3% of both the space and the inodes are free.
+  var shortage: String? {
+    if bytes.total > 0, bytes.free < bytes.total / 33 {
+      return "\(bytes.free >> 20) of \(bytes.total >> 20) MiB are free"
+    }
+    guard let inodes, inodes.total > 0, inodes.free < inodes.total / 33 else { return nil }
+    return "\(inodes.free) of \(inodes.total) inodes are free"
+  }
+
   /// Returns a stats/v1alpha1 FsStats.
   func json(at time: WallTime) -> JSONObject {
     var object = JSONObject()
