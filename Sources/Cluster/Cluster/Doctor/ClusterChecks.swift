@@ -26,7 +26,8 @@ struct ClusterChecks {
     await report.check("privileges") { try privileges() }
     await report.check("hosts") { try hosts() }
     await report.check("pod network") {
-      let check = PodNetworkCheck(plan: plan, directory: directory, loop: loop)
+      let check = PodNetworkCheck(
+        plan: plan, directory: directory, loop: loop, includesOtherHosts: true)
       guard let result = try await check.run(timeout: .seconds(5)) else { return [] }
       guard plan.nodeSettings.usesCNIPlugins else { return [.passed(result)] }
       return [.warning(result, fix: "test connections between your pods with 'keelson net check'")]

@@ -16,6 +16,7 @@ extension ClusterTraffic {
     podPorts = plan.apiServers.map(\.port) + addOnPorts
     if !plan.nodes.isEmpty { podPorts.append(Membership.agentPort) }
     let hosts = try plan.otherHosts(in: directory)
+    self.hosts = hosts.map { IPRange(only: .v4($0.address)) }
     if plan.membership != nil {
       addPeers(hosts, of: plan, addOnPorts: addOnPorts)
       if try plan.roles.contains(.controlPlane) && JoinTokenExpiry(directory).isInFuture() {

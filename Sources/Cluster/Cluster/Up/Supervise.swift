@@ -21,6 +21,7 @@ final class Supervise {
   private let lock: FileDescriptor
   private let certificates: CertificateWatch
   private let firewall: FirewallMonitor
+  private let network: NetworkMonitor
   private let backups: BackupTimer
   private let heartbeat: SupervisorHeartbeat
   private let status: StatusSockets
@@ -66,6 +67,7 @@ final class Supervise {
     self.logger = logger
     certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: folder, logger: logger)
+    network = NetworkMonitor(directory: folder, loop: loop, logger: logger)
     backups = BackupTimer(directory: folder, loop: loop, logger: logger)
     heartbeat = SupervisorHeartbeat(directory: folder)
     status = StatusSockets(directory: folder, loop: loop, logger: logger)
@@ -116,6 +118,7 @@ final class Supervise {
         if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.check() }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
           self?.firewall.check()
+          self?.network.invalidate()
           self?.updatePodRoutes()
         }
       }
@@ -129,6 +132,7 @@ final class Supervise {
     status.maintain()
     try readTable()
     updatePodRoutes()
+    network.start()
     let grants = loop.scheduleRepeating(every: Self.repairInterval) { [self] in
       grantKeys()
       status.maintain()

@@ -18,15 +18,16 @@ public final class TestPodNetwork {
 
   /// Adds a test pod to the node in whose network namespace the calling thread runs.
   public func addPod() throws(HostFailure) -> TestPod {
-    let pod = try trying(to: "create a network namespace") { () throws(Errno) in
+    let empty = try trying(to: "create a network namespace") { () throws(Errno) in
       try Files.makeFolders(directory)
-      return try TestPod(mountPoint: directory + "/namespace")
+      return try TestPod(mountPoint: directory + "/namespace", addresses: [])
     }
     let id = "t" + String(UInt32(truncatingIfNeeded: Machine.randomWord()), radix: 16)
     let link = PodLink(sandboxID: id, ports: [])
     links.append(link)
-    pod.addresses = try router.connect(link, to: pod.namespace.procPath)
-    return pod
+    let addresses = try router.connect(link, to: empty.namespacePath)
+    empty.assigned.with { $0 = addresses }
+    return empty
   }
 
   /// Removes all test pods, their routes and rules, and the directory.
@@ -38,13 +39,17 @@ public final class TestPodNetwork {
 }
 
 /// A network namespace that has a pod's interface and addresses, but no process.
-public final class TestPod {
-  /// One address for each IP family, IPv4 first.
-  public fileprivate(set) var addresses: [IPAddress] = []
+public final class TestPod: Sendable {
+  fileprivate let assigned: Guarded<[IPAddress]>
   /// The only reference to the namespace, so the kernel removes the pod if this process is killed.
-  fileprivate let namespace: FileDescriptor
+  private let namespace: FileDescriptor
 
-  fileprivate init(mountPoint: String) throws(Errno) {
+  /// One address for each IP family, IPv4 first.
+  public var addresses: [IPAddress] { assigned.with { $0 } }
+  var namespacePath: String { namespace.procPath }
+
+  init(mountPoint: String, addresses: [IPAddress]) throws(Errno) {
+    assigned = Guarded(addresses)
     try Namespaces.make(.network, at: mountPoint)
     let namespace = try Files.open(mountPoint, .read)
     try Mounts.removeTree(mountPoint)
@@ -94,14 +99,14 @@ public final class TestPod {
     if readiness.contains(.failed) { throw .connectionRefused }
   }
 
-  private func open(to endpoint: IPEndpoint) throws(Errno) -> Socket {
+  func open(to endpoint: IPEndpoint) throws(Errno) -> Socket {
     try Namespaces.within(network: namespace.procPath) { () throws(Errno) in
       try NetworkInspector.connect(to: endpoint)
     }
   }
 
   /// Returns nil after two seconds without an event.
-  private static func wait(for interest: Epoll.Readiness, on descriptor: Int32) throws(Errno)
+  static func wait(for interest: Epoll.Readiness, on descriptor: Int32) throws(Errno)
     -> Epoll.Readiness?
   {
     var epoll = try Epoll()

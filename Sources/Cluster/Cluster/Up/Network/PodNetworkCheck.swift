@@ -12,11 +12,14 @@ struct PodNetworkCheck {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
+  /// Whether the pods of other hosts are tested too. A start must not fail because of those.
+  var includesOtherHosts = false
 
   /// A connection that must succeed.
   private struct Probe {
     /// Completes the sentence "a test pod cannot ...".
     let action: String
+    var fix: String?
     let run: () throws -> Void
   }
 
@@ -30,6 +33,7 @@ struct PodNetworkCheck {
   /// Removes the routes and rules that an interrupted check has left in the host's namespace.
   static func removeLeftovers(in directory: ClusterDirectory) throws {
     try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0)).remove()
+    try ProbePods.remove()
   }
 
   /// Returns a description of the result, or nil if the host has no pod network. Throws if a
@@ -90,6 +94,8 @@ struct PodNetworkCheck {
   ) async throws -> String {
     let api = IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443)
     let obstacle = obstacleToAPI()
+    var remote = try await otherHostProbes(from: pods[0].pod)
+    let pod = remote.isEmpty ? "another pod" : "another pod, pods on other hosts"
     for (client, server) in [(pods[0], pods[1]), (pods[1], pods[0])] {
       var probes = server.pod.addresses.map { address in
         Probe(action: "connect to another test pod (\(address)) on \(server.node)") {
@@ -98,10 +104,10 @@ struct PodNetworkCheck {
       }
       probes.append(
         Probe(action: "reach the cluster DNS server (\(network.nameServer))") {
-          // The server responds to this reverse lookup itself, whatever the cluster domain is.
-          let octets = api.address.octets.reversed().map { "\($0)." }.joined()
-          try client.pod.query(octets + "in-addr.arpa", at: network.nameServer)
+          try client.pod.query(api.address.reverseName, at: network.nameServer)
         })
+      // The API server is on another host too, so these failures explain that one.
+      probes += exchange(&remote, with: [])
       if obstacle == nil {
         probes.append(
           Probe(action: "connect to the Service \"kubernetes\" (\(api))") {
@@ -110,8 +116,26 @@ struct PodNetworkCheck {
       }
       for probe in probes { try await require(probe, on: client.node, timeout: timeout) }
     }
-    return obstacle.map { "a test pod reached another pod and DNS; the API was not tested: \($0)" }
-      ?? "a test pod reached another pod, DNS and the API"
+    return obstacle.map { "a test pod reached \(pod) and DNS; the API was not tested: \($0)" }
+      ?? "a test pod reached \(pod), DNS and the API"
+  }
+
+  /// Returns probes for up to three hosts that respond themselves and have test pods.
+  private func otherHostProbes(from pod: TestPod) async throws -> [Probe] {
+    guard includesOtherHosts, let round = try NetworkRound.all(of: plan, in: directory).first
+    else { return [] }
+    let hosts = try plan.otherHosts(in: directory).filter { $0.roles.contains(.node) }.prefix(3)
+    let observed = try await Array(hosts).concurrentMap { [plan, directory, loop] in
+      await HealthEndpoint(directory: directory, loop: loop).observe($0, plan: plan)
+    }
+    return observed.filter { $0.report?.hasTestPods == true }.compactMap { host in
+      round.peers[host.name].map { peer in
+        Probe(
+          action: "connect to a pod on \(host.name), although that host responds",
+          fix: round.peerFix.split(byte: "\n").joined(separator: "; ")
+        ) { _ = try ProbePods.request(peer.testPod, from: pod) }
+      }
+    }
   }
 
   /// Returns the reason why a failure to reach the API would say nothing about the pod network.
@@ -134,9 +158,10 @@ struct PodNetworkCheck {
     for attempt in 1... {
       guard case .failure(let error) = Result(catching: probe.run) else { return }
       if attempt >= Self.attemptsMin, Machine.now() >= deadline {
+        let reason = (error as? Errno)?.description.lowercased() ?? "\(error)"
         throw CommandError(
-          "the pod network does not work: a test pod on \(node) cannot \(probe.action): "
-            + "\(error)".lowercased(), advice: remedy)
+          "the pod network does not work: a test pod on \(node) cannot \(probe.action): \(reason)",
+          advice: probe.fix ?? remedy)
       }
       try await loop.sleep(for: .milliseconds(min(25 * attempt, 500)))
     }
@@ -156,6 +181,6 @@ struct PodNetworkCheck {
     }
     let place = plan.membership == nil ? "" : " on this host and on the control plane hosts"
     return "look for firewall rules that drop the packets with 'nft list ruleset' and "
-      + "'iptables-save'\(place), and see 'keelson help firewalls'"
+      + "'iptables-save'\(place), and see 'keelson help firewalls' and 'keelson help host-networks'"
   }
 }

@@ -1,0 +1,124 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+import NodeNetwork
+
+/// The cluster supervisor's periodic test of the pod network. It performs the rounds of
+/// `NetworkChecks` for each node of this host, and responds to the tests of other nodes.
+final class NetworkMonitor {
+  private let directory: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  private var worker: WorkerPool?
+  private var sites: [String: Site] = [:]
+  private var timer: LoopTimer?
+  private var isOutdated = true
+  private var lastError: String?
+
+  /// One network namespace.
+  private final class Site {
+    var round: NetworkRound
+    var checks: NetworkChecks
+    var pods: ProbePods?
+    var listener: TCPListener?
+    var ingressPorts: [UInt16] = []
+
+    init(_ round: NetworkRound) { (self.round, checks) = (round, NetworkChecks(node: round.node)) }
+
+    deinit { listener?.close() }
+  }
+
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
+  }
+
+  /// A host that joins soon after `init` needs this host's test pods at once.
+  func start() {
+    guard Machine.userID == 0 else { return }
+    if (try? ClusterPlan.read(directory))?.membership != nil {
+      update()
+      for site in sites.values { createPods(of: site) }
+    }
+    schedule(after: .seconds(10))
+  }
+
+  /// Reads the plan and the hosts again before the next round.
+  func invalidate() { isOutdated = true }
+
+  private func schedule(after delay: Duration) {
+    timer = loop.schedule(after: delay) { [weak self] in
+      guard let self else { return }
+      update()
+      run(sites.keys.sorted()[...])
+    }
+  }
+
+  private func update() {
+    guard exchange(&isOutdated, with: false) else { return }
+    do {
+      let rounds = try NetworkRound.all(of: .existing(in: directory), in: directory)
+      sites = sites.filter { name, site in
+        rounds.contains { $0.node == name && $0.agentCommand == site.round.agentCommand }
+      }
+      for round in rounds {
+        sites[round.node] = sites[round.node] ?? Site(round)
+        sites[round.node]?.round = round
+      }
+      if !rounds.isEmpty, worker == nil { worker = try WorkerPool(threads: 1) }
+    } catch {
+      isOutdated = true
+      log(error)
+    }
+  }
+
+  /// Tests one site after the other, and then publishes the problems.
+  private func run(_ names: ArraySlice<String>) {
+    guard let site = names.first.flatMap({ sites[$0] }), let worker else {
+      let problems = sites.sorted { $0.key < $1.key }.flatMap {
+        $1.checks.problems(at: loop.now, peerFix: $1.round.peerFix)
+      }
+      ProcessProblems.set(problems, of: "network")
+      return schedule(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
+    }
+    let round = site.round
+    if (try? round.within { site.pods?.isIntact }) != true { createPods(of: site) }
+    guard let pods = site.pods else {
+      site.checks.record([.podToPod: lastError ?? "cannot create a test pod"], at: loop.now)
+      return run(names.dropFirst())
+    }
+    let peers = site.checks.peers(among: Array(round.peers.keys))
+    loop.offload(to: worker) {
+      try? round.within { round.run(from: pods, peers: peers) }
+    } completion: { [weak self] (outcome: NetworkRound.Outcome?) in
+      guard let self else { return }
+      site.checks.record(outcome?.results ?? [:], at: loop.now)
+      site.ingressPorts = outcome?.ingressPorts ?? []
+      run(names.dropFirst())
+    }
+  }
+
+  private func createPods(of site: Site) {
+    site.listener.take()?.close()
+    site.pods = nil
+    do {
+      let round = site.round
+      let pods = try round.within { try ProbePods(round.settings, directory: directory.run) }
+      site.listener = try TCPListener(pods.listen(), at: .anyV4, loop: loop) {
+        [unowned site] client, _ in
+        ProbePods.respond(on: client, ingressPorts: site.ingressPorts)
+      }
+      (site.pods, lastError) = (pods, nil)
+    } catch {
+      log(error)
+    }
+  }
+
+  private func log(_ error: any Error) {
+    guard exchange(&lastError, with: "\(error)") != "\(error)" else { return }
+    logger.warn("failed to test the pod network", ["error": "\(error)"])
+  }
+}

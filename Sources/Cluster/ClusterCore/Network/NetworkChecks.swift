@@ -1,0 +1,108 @@
+public import Base
+
+/// Decides which connections a node tests in each round, and which failures are problems.
+///
+/// A round tests the node itself and at most three others, whatever the size of the cluster: its
+/// two successors by name, so that two nodes test every node, and one of the others in rotation.
+public struct NetworkChecks: Sendable {
+  private let node: String
+  private var failures: [Check: Failure] = [:]
+  /// A firewall may admit only external clients to an Ingress port. The port is therefore required
+  /// only after it has worked.
+  private var workingPorts: Set<Check> = []
+  private var rotation = 0
+
+  public enum Check: Hashable, Sendable {
+    case podToPod, hostToPod, dns, service
+    case podToPeer(String), hostToPeer(String)
+    case ingress(node: String, port: UInt16)
+
+    var peer: String? {
+      switch self {
+      case .podToPod, .hostToPod, .dns, .service: nil
+      case .podToPeer(let name), .hostToPeer(let name), .ingress(let name, _): name
+      }
+    }
+  }
+
+  private struct Failure: Sendable {
+    let since: Instant
+    var count: Int
+    var reason: String
+  }
+
+  /// A failure is a problem after both limits, so that restarts and lost packets are none.
+  private static let (failuresMin, failureDurationMin) = (3, Duration.seconds(20))
+
+  public init(node: String) {
+    self.node = node
+  }
+
+  /// The delay before the next round.
+  public var interval: Duration { failures.isEmpty ? .seconds(10) : .seconds(3) }
+
+  /// Returns the nodes to test now. A node stays selected while its checks fail.
+  public mutating func peers(among others: [String]) -> [String] {
+    let sorted = others.sorted()
+    let ring = sorted.filter { $0 > node } + sorted.filter { $0 < node }
+    guard ring.count > 3 else { return ring }
+    let rest = Array(ring.dropFirst(2))
+    let failing = Set(failures.keys.compactMap(\.peer))
+    rotation = (rotation + 1) % rest.count
+    let stuck = rest.first(where: failing.contains)
+    return ring.prefix(2) + [stuck ?? rest[rotation]]
+  }
+
+  /// Records a round. Each check has the reason for its failure, or nil.
+  public mutating func record(_ results: [Check: String?], at now: Instant) {
+    let earlier = exchange(&failures, with: [:])
+    for (check, reason) in results {
+      guard let reason else {
+        if case .ingress = check { workingPorts.insert(check) }
+        continue
+      }
+      if case .ingress = check, !workingPorts.contains(check) { continue }
+      var failure = earlier[check] ?? Failure(since: now, count: 0, reason: reason)
+      (failure.count, failure.reason) = (failure.count + 1, reason)
+      failures[check] = failure
+    }
+  }
+
+  /// `peerFix` is the advice for a pod network that works only within each node.
+  public func problems(at now: Instant, peerFix: String) -> [Problem] {
+    failures.filter { $1.count >= Self.failuresMin && now - $1.since >= Self.failureDurationMin }
+      .map { problem($0, reason: $1.reason, peerFix: peerFix) }
+      .sorted { $0.message < $1.message }
+  }
+
+  private func problem(_ check: Check, reason: String, peerFix: String) -> Problem {
+    let fix =
+      "check 'nft list ruleset', 'iptables-save', 'ip rule' and 'ip route' on that host; see "
+      + "'keelson help host-networks'"
+    return switch check {
+    case .podToPod:
+      Problem(.podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
+    case .hostToPod: Problem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
+    case .dns:
+      Problem(.clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
+    case .service:
+      Problem(
+        .service, "the pods of \(node) cannot reach the Service \"kubernetes\": \(reason)", fix: fix
+      )
+    case .podToPeer(let peer):
+      Problem(
+        .peerNetwork, subject: peer,
+        "the pods of \(node) cannot reach the pods of \(peer): \(reason)", fix: peerFix)
+    case .hostToPeer(let peer):
+      Problem(
+        .peerNetwork, subject: peer, "\(node) cannot reach the pods of \(peer): \(reason)",
+        fix: peerFix)
+    case .ingress(let peer, let port):
+      Problem(
+        .peerIngress, subject: peer,
+        "the Ingress port \(port) of \(peer) is no longer reachable from \(node): \(reason)",
+        fix: "open the port in the firewalls of \(peer)\nif you closed it on purpose, run "
+          + "'keelson up --restart' on each node that reports it")
+    }
+  }
+}

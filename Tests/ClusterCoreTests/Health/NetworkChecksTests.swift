@@ -1,0 +1,56 @@
+import Base
+import ClusterCore
+import Testing
+
+private func time(_ seconds: Int) -> Instant {
+  Instant(nanoseconds: Int64(seconds) * 1_000_000_000)
+}
+
+@Suite struct `The periodic network checks` {
+  @Test(arguments: [1, 2, 4, 5, 200])
+  func `a round has at most three peers, and every pair is tested eventually`(count: Int) {
+    let others = (1..<count).map { "n\($0)" }
+    var checks = NetworkChecks(node: "n1a")
+    let rounds = (0..<count).map { _ in checks.peers(among: others) }
+    #expect(rounds.allSatisfy { Set($0).count == min(3, others.count) && $0.count <= 3 })
+    #expect(Set(rounds.joined()) == Set(others))
+  }
+
+  @Test func `a failure must last, and its peer stays selected`() {
+    var checks = NetworkChecks(node: "a")
+    let others = ["b", "c", "d", "e", "f"]
+    let peer = checks.peers(among: others)[2]
+    for second in [0, 3, 6, 19, 20] {
+      checks.record([.podToPeer(peer): "lost", .dns: second == 6 ? nil : "lost"], at: time(second))
+      let subjects = checks.problems(at: time(second), peerFix: "").map(\.subject)
+      #expect(subjects == (second == 20 ? [peer] : []) && checks.peers(among: others)[2] == peer)
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `an Ingress port counts only after it has worked`(hasWorked: Bool) {
+    var checks = NetworkChecks(node: "a")
+    for second in [0, 10, 20, 30] {
+      let reason: String? = hasWorked && second == 0 ? nil : "lost"
+      checks.record([.ingress(node: "b", port: 80): reason], at: time(second))
+    }
+    #expect(checks.problems(at: time(30), peerFix: "").isEmpty != hasWorked)
+  }
+}
+
+@Suite struct `The standby of an add-on` {
+  @Test func `the first live host runs it while the owner is down, and a little longer`() {
+    var decisions = ["b": StandbyDecision(), "c": StandbyDecision()]
+    var running: Set<String> = []
+    for second in stride(from: 0, through: 200, by: 10) {
+      let live: Set<String> = (10..<100).contains(second) ? ["b", "c"] : ["a", "b", "c"]
+      for own in ["b", "c"] {
+        let step = decisions[own]?.step(
+          own: own, owner: "a", liveHosts: live, isRunning: running.contains(own), at: time(second))
+        if step == .start { running.insert(own) }
+        if step == .stop { running.remove(own) }
+      }
+      #expect(running == ((30..<160).contains(second) ? ["b"] : []), "\(second) s")
+    }
+  }
+}
