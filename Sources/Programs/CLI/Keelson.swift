@@ -27,6 +27,8 @@ public enum Keelson {
       complain("cannot drop privileges: \(error)")
       return 1
     }
+
+    ProcessProblems.open()
     if let code = Help.run(ifRequestedBy: arguments) { return code }
     guard let sidecar = components.first(where: { $0.name == arguments.first }) else {
       return commands.run(arguments)

@@ -10,7 +10,7 @@ private func time(days: Int64) -> WallTime {
 }
 
 /// A healthy cluster: the control plane hosts c1, c2, ..., and the worker node n1.
-private func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
+func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
   var snapshot = ClusterSnapshot(hosts: [])
   for name in (1...controlHosts).map({ "c\($0)" }) + ["n1"] {
     var report = HostHealth(version: "1.4.0", time: now, directory: "/d")
@@ -42,15 +42,15 @@ private func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
 }
 
 extension ClusterSnapshot {
-  fileprivate var ids: [String] { ClusterHealth(self).findings.map(\.id.rawValue) }
+  var ids: [String] { ClusterHealth(self).findings.map(\.id.rawValue) }
 
-  fileprivate mutating func edit(_ index: Int, _ change: (inout HostHealth) -> Void) {
+  mutating func edit(_ index: Int, _ change: (inout HostHealth) -> Void) {
     guard var report = hosts[index].report else { return }
     change(&report)
     hosts[index].response = .report(report)
   }
 
-  fileprivate mutating func powerOff(_ index: Int) {
+  mutating func powerOff(_ index: Int) {
     hosts[index].response = .unreachable("timed out")
     hosts[index].nodes[0].hasHeartbeat = false
     guard index < members.count else { return }

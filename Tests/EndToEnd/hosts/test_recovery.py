@@ -179,5 +179,5 @@ class Package(machines.Case):
     def test_the_units_have_no_start_limit(self):
         for name in "keelson.service", "keelson@.service":
             unit = configparser.RawConfigParser(strict=False)
-            unit.read(PACKAGE / "systemd" / name)
+            unit.read(PACKAGE / "../../Sources/Cluster/Cluster/Units" / name)
             self.assertEqual(unit["Unit"].get("StartLimitIntervalSec"), "0", name)

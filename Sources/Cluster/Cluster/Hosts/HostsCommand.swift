@@ -9,7 +9,8 @@ extension Command {
   public static let hosts = Command(
     CommandTable(
       program: "keelson hosts", summary: "List or remove hosts, or move volumes between them.",
-      rows: [hostsList, hostsRemove, hostsMoveClaim, hostsReport], defaultVerb: "list"),
+      rows: [hostsList, hostsRemove, hostsMoveClaim, hostsReport, hostsDrain, hostsUncordon],
+      defaultVerb: "list"),
     name: "hosts")
 
   private static let hostsList = Command("list", summary: "List the hosts and their roles.") {

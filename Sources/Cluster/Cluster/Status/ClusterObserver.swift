@@ -23,11 +23,21 @@ struct ClusterObserver: Sendable {
     var hosts: [Host]?
     var nodes: [String: NodeHealth] = [:]
     var backups: [BackupRecord]?
+    var failedAddOns: [ClusterSnapshot.FailedAddOn] = []
   }
 
   func health() async throws -> ClusterHealth { try await observe(localOnly: false).health }
 
+  /// Observes twice before it reports a lost quorum while a majority of the members responds,
+  /// because they may be electing a leader.
   func observe(localOnly: Bool) async throws -> (status: ClusterStatus, health: ClusterHealth) {
+    let first = try await observeOnce(localOnly: localOnly)
+    return first.health.store.mayBeElecting ? try await observeOnce(localOnly: localOnly) : first
+  }
+
+  private func observeOnce(localOnly: Bool) async throws -> (
+    status: ClusterStatus, health: ClusterHealth
+  ) {
     // The local copy of the host list needs no quorum.
     let known = localOnly ? [] : try plan.otherHosts(in: directory)
     async let first = query(known)
@@ -58,6 +68,7 @@ struct ClusterObserver: Sendable {
     snapshot.members = localOnly ? probes.map(\.health) : try await members(probes)
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
+    snapshot.failedAddOns = stored.failedAddOns
     snapshot.startCommand = plan.startCommand
     snapshot.failedSidecars = status.failedSidecars
     return (status, ClusterHealth(snapshot))
@@ -116,6 +127,9 @@ struct ClusterObserver: Sendable {
       stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
         BackupRecord(try? JSONValue(parsing: $0.value))
       }
+      if plan.roles.contains(.controlPlane) {
+        stored.failedAddOns = (try? await HostStore(client).failedAddOns()) ?? []
+      }
       guard plan.membership != nil else { return stored }
       let hosts = try records.allHosts(historyIn: directory).hosts.filter {
         $0.name != plan.hostName
@@ -139,7 +153,7 @@ struct ClusterObserver: Sendable {
   private func probeAPIAddress() async -> ClusterSnapshot.APIAddress? {
     guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
     let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop)
-      .status(of: "/livez", at: address, timeout: .seconds(3))
+      .status(of: "/livez", at: address, timeout: ClusterStatus.timeout + .seconds(1))
     return ClusterSnapshot.APIAddress(address: "\(address)", responds: status != nil)
   }
 }

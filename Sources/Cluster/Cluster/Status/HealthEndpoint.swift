@@ -16,8 +16,9 @@ struct HealthEndpoint: Sendable {
   let loop: EventLoop
 
   static let path = Bytes("/v1/health")
-  /// A report can wait for a planned restart, and then for the timeout of a hung process.
-  private static let timeout = Duration.seconds(5)
+  /// A report can wait for a planned restart, and then for the timeout of a hung process. The other
+  /// host may be overloaded. The connection to a host that is down fails much earlier.
+  private static var timeout: Duration { .seconds(8) + ClusterStatus.timeout }
 
   /// Returns the serving certificate of a host. Other hosts than control plane hosts use one that
   /// they already have, because joining hosts send their token to the holder of `registrarFile`.
@@ -100,7 +101,7 @@ struct HealthEndpoint: Sendable {
     tls.ignoresDates = true
     do {
       var settings = ChannelSettings(tls: try TLSContext(tls))
-      (settings.connectTimeout, settings.handshakeTimeout) = (ClusterStatus.timeout, .seconds(3))
+      (settings.connectTimeout, settings.handshakeTimeout) = (ClusterStatus.timeout, Self.timeout)
       let url = try URL("https://\(host.address):\(port)\(Self.path.text)")
       let response = try await HTTPClient(loop: loop, settings: settings).send(
         "GET", url, timeout: Self.timeout)

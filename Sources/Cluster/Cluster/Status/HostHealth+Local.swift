@@ -6,6 +6,7 @@ import EventLoop
 import Linux
 import Netlink
 import NetworkModel
+import NodeAgent
 
 extension ClusterPlan {
   /// The name of this host in health reports and backup records.
@@ -28,7 +29,8 @@ extension HostHealth {
     // The lock file cannot be created on a full disk.
     let status =
       plan.membership == nil || !Files.exists(directory.replacementLock)
-      ? try await read() : try await replacement.betweenReplacements(patience: .seconds(2), read)
+      ? try await read()
+      : try await replacement.betweenReplacements(patience: ClusterStatus.timeout, read)
     return (status, try HostHealth(status, plan: plan, directory: directory))
   }
 
@@ -55,13 +57,27 @@ extension HostHealth {
     isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
     members = status.members.map(\.probe.health)
     components = Self.components(status, directory)
+    let processes = try ClusterProcesses(folder: directory)
+    let reporters = try components.filter { $0.kind != .member }.map {
+      ($0.name, try processes.process($0.name))
+    }
+    for case (let name, let process?) in [(Self.supervisorName, status.supervisor)] + reporters {
+      problems += ProcessProblems.read(pid: process.pid).map { ComponentProblem($0, of: name) }
+    }
+    (hasTestPods, isOverloaded) = (ProbePods.exist, HostLoad.slowdown > 1)
     nodes = status.nodes.compactMap(\.health)
     let paths = plan.members.map { directory.data(of: $0.name) } + plan.nodes.map(directory.node)
     // Directories on the same device share one entry.
     var devices: Set<UInt64> = []
     for path in [directory.path] + paths.filter(Files.exists)
     where devices.insert(UInt64(try Files.status(path).device)).inserted {
-      disks.append(try Disk(measuring: path))
+      var disk = try Disk(measuring: path)
+      // Each of these directories has such a file.
+      disk.failure =
+        ["cluster.json", "lock"].compactMap {
+          Files.writeFailure(ofExisting: "\(path)/\($0)")?.description.lowercased()
+        }.first
+      disks.append(disk)
     }
     certificates = Self.certificates(plan, directory)
   }
@@ -160,5 +176,6 @@ extension HostHealth.Disk {
     self.init(
       path: path, totalBytes: Int64(clamping: space.totalBytes),
       availableBytes: hasInodes ? Int64(clamping: space.availableBytes) : 0)
+    lacksInodes = !hasInodes
   }
 }

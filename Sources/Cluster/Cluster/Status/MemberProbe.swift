@@ -27,7 +27,7 @@ struct MemberProbe: Sendable {
     do throws(StoreError) {
       health.update(from: try await client.status())
     } catch .timedOut(let cause) {
-      health.failure = cause?.reason ?? "request timed out"
+      health.failure = cause?.reason ?? MemberHealth.slowResponse
     } catch {
       health.failure = "\(error)"
     }

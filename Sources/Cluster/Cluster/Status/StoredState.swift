@@ -75,6 +75,7 @@ extension NodeHealth {
       let type = condition["type"]?.string ?? ""
       if type == "Ready", condition["status"] == "False" {
         notReady = condition["message"]?.string ?? "no reason given"
+        isShuttingDown = notReady == NodeReport.shutdownMessage
       } else if type == NodeReport.containersUnavailable, condition["status"] == "True",
         report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
       {

@@ -77,8 +77,8 @@ struct ClusterStatus {
     let restarts: Int64
   }
 
-  /// The timeout of each request.
-  static let timeout = Duration.seconds(2)
+  /// The timeout of each request. It is longer on an overloaded host, where slow is not dead.
+  static var timeout: Duration { .seconds(2 * HostLoad.slowdown) }
 
   /// Queries all processes concurrently, so that several hung ones cost only one timeout.
   static func read(

@@ -27,7 +27,7 @@ struct ReadinessProbe: Sendable {
   private let loop: EventLoop
   private var reusesConnection = false
 
-  private static let timeout = Duration.seconds(2)
+  private static var timeout: Duration { ClusterStatus.timeout }
 
   /// Makes a probe for plain HTTP.
   init(loop: EventLoop) {

@@ -18,10 +18,12 @@ public struct ClusterHealth: Sendable {
     }
     self.snapshot = snapshot
     // A member that only the local host cannot reach is described by the report of its own host.
+    // So is a slow one, because an overloaded host waits longer for its member.
     let members = snapshot.members.map { member in
-      let reported = snapshot.hosts.first { $0.name == member.host }?.report?.members
-      guard member.failure != nil, member.host != snapshot.hosts.first?.name,
-        var own = reported?.first(where: { $0.name == member.name && $0.failure == nil })
+      let report = snapshot.hosts.first { $0.name == member.host }?.report
+      guard member.failure != nil || !member.servesReads && report?.isOverloaded == true,
+        member.host != snapshot.hosts.first?.name,
+        var own = report?.members.first(where: { $0.name == member.name && $0.failure == nil })
       else { return member }
       own.isVoter = member.isVoter
       return own
@@ -43,9 +45,16 @@ public struct ClusterHealth: Sendable {
           : ($0.state == .notResponding ? "stop it, then " : "")
             + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
     }
+    // An add-on's pods need some time after the host has started.
+    let ofAddOns = snapshot.failedAddOns.filter { _ in local?.report?.uptimeSeconds ?? 0 >= 60 }.map
+    {
+      Finding(
+        .addOnDown, subject: $0.name, "the add-on \($0.name) does not work: \($0.reason)",
+        fix: "run '\($0.command)'")
+    }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings + ofSidecars)
+        + apiAddressFindings + backupFindings + ofSidecars + ofAddOns + problemFindings)
     // What a stopped, removed host observes says nothing about the cluster.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
@@ -100,7 +109,10 @@ public struct ClusterHealth: Sendable {
           fix: "check that the other members are running, and that TCP port 2380 is open between "
             + "\(member.host) and the other store hosts in both directions")
       }
-      guard direct.failure != nil, let local, local.report?.reachesStore == true else { return nil }
+      let isSlow = host?.report?.isOverloaded == true && direct.failure == MemberHealth.slowResponse
+      guard direct.failure != nil, !isSlow, let local, local.report?.reachesStore == true else {
+        return nil
+      }
       return Finding(
         .storeUnreachable, host: local.name, subject: member.name,
         "\(local.name) cannot reach store member \(member.name), which is running",

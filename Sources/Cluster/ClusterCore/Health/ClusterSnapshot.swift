@@ -17,6 +17,20 @@ public struct ClusterSnapshot: Sendable {
   /// The sidecars that were started beside `keelson store up`, and have exited or hang.
   public var failedSidecars: [Sidecar] = []
 
+  public var failedAddOns: [FailedAddOn] = []
+
+  /// An add-on whose pods do not work.
+  public struct FailedAddOn: Sendable {
+    let name: String
+    let reason: String
+    /// The command that explains the failure.
+    let command: String
+
+    public init(name: String, reason: String, command: String) {
+      (self.name, self.reason, self.command) = (name, reason, command)
+    }
+  }
+
   /// A component that the user runs as a separate process.
   public struct Sidecar: Hashable, Sendable {
     public let name: String

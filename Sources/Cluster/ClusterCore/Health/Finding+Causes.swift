@@ -24,7 +24,7 @@ extension Finding {
   private static let ofProcesses: Set<ID> = [
     .storeUnreachable, .apiServerDown, .controllerManagerDown, .schedulerDown, .hostAgentDown,
     .nodeAgentDown, .proxyDown, .dnsDown, .addOnDown, .nodeNotReady, .networkProblem,
-    .backupFailed, .hostJoining,
+    .backupFailed, .hostJoining, .servicesDown, .componentProblem,
   ]
   private static let ofMembers: Set<ID> = [.memberDown, .memberIsolated]
 
@@ -32,12 +32,19 @@ extension Finding {
     let isSameHost = !host.isEmpty && host == effect.host
     let isProcess = Self.ofProcesses.contains(effect.id)
     let isMember = Self.ofMembers.contains(effect.id)
+    let isTraffic = [.podNetworkDown, .clusterDNSDown, .servicesDown, .ingressDown].contains(
+      effect.id)
+    if effect.id == .backendUnreachable {
+      return [.hostUnreachable, .hostStopped, .podNetworkDown].contains(id)
+    }
     switch id {
     case .hostRemoved, .addressChanged, .hostUnreachable, .hostStopped:
-      // The other nodes report their missing routes to this host.
-      return isSameHost && (isProcess || isMember) || effect.id == .networkProblem
+      // The other nodes report their missing routes to this host, and to its API server.
+      return isSameHost && (isProcess || isMember || isTraffic)
+        || [.networkProblem, .servicesDown].contains(effect.id)
     // Nothing restarts a failed process.
     case .supervisorHung: return isSameHost && (isProcess || isMember)
+    case .diskReadOnly: return isSameHost && (isProcess || isMember || effect.id == .diskFull)
     case .diskFull:
       let isDiskPressure = effect.id == .nodePressure && effect.subject.hasSuffix("/DiskPressure")
       return isSameHost && (isProcess || isMember || isDiskPressure)
@@ -52,7 +59,10 @@ extension Finding {
     // A host cannot record a backup while the store rejects writes.
     case .noSpaceAlarm: return effect.id == .storeAlmostFull || effect.id == .backupTooOld
     case .storeUnreachable: return isSameHost && isProcess && subject.isEmpty && effect.id != id
-    case .apiServerDown: return effect.id == .apiAddressDown
+    case .apiServerDown: return effect.id == .apiAddressDown || effect.id == .servicesDown
+    case .proxyDown: return isSameHost && isTraffic
+    case .dnsDown: return isSameHost && effect.id == .clusterDNSDown
+    case .podNetworkDown: return isSameHost && [.clusterDNSDown, .servicesDown].contains(effect.id)
     case .nodeAgentDown: return effect.id == .nodeNotReady && effect.subject == subject
     case .nodePressure:
       return isSameHost && effect.id == .diskAlmostFull && subject.hasSuffix("/DiskPressure")

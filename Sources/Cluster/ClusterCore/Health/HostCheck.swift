@@ -59,7 +59,7 @@ struct HostCheck {
   /// Evaluates a host whose agent did not report, from its store member and its node's heartbeat.
   private var withoutReport: Finding {
     let member = cluster.store.members.first { $0.host == host.name }
-    let heartbeat = host.nodes.first?.hasHeartbeat
+    let heartbeat = host.nodes.first.map { $0.hasHeartbeat && !$0.isShuttingDown }
     // A heartbeat outlasts its host by some seconds, so the member's state counts more.
     let isAlive = member.map { $0.failure == nil } ?? heartbeat
     let isControlPlane = host.roles.contains(.controlPlane)
@@ -71,8 +71,8 @@ struct HostCheck {
     where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
       return finding(
         .hostStopped, "Keelson is not running on \(title)" + tolerance,
-        fix: "if the host was reinstalled, join it with a token from 'keelson token create "
-          + "--replace \(host.name)'\notherwise, \(start)")
+        fix: "\(start)\nif the host was reinstalled, join it with a token from 'keelson token "
+          + "create --replace \(host.name)'")
     case .refused:
       // Older releases listen on this port only on control plane hosts.
       let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
@@ -184,10 +184,22 @@ struct HostCheck {
   }
 
   private func finding(of disk: HostHealth.Disk) -> Finding? {
+    let title = "the disk of \(disk.path)\(onHost)"
+    if let failure = disk.failure {
+      return finding(
+        .diskReadOnly, subject: disk.path, "\(title) is not writable: \(failure)",
+        fix: "look for disk errors with 'dmesg'\(onHost), repair the file system, and reboot")
+    }
+    if disk.lacksInodes {
+      return finding(
+        .diskFull, subject: disk.path, "\(title) has no free inodes",
+        fix: "delete files\(onHost); 'df -i' shows the inodes; the components recover automatically"
+      )
+    }
     guard disk.isAlmostFull else { return nil }
     return finding(
       disk.isFull ? .diskFull : .diskAlmostFull, subject: disk.path,
-      "the disk of \(disk.path)\(onHost) is \(disk.isFull ? "full" : "almost full"): "
+      "\(title) is \(disk.isFull ? "full" : "almost full"): "
         + "\(Units.bytes(disk.availableBytes)) of \(Units.bytes(disk.totalBytes)) free",
       fix: "free up disk space\(onHost); the components recover automatically")
   }
@@ -258,7 +270,9 @@ struct HostCheck {
     let notReady = node.notReady.map {
       finding(
         .nodeNotReady, subject: node.name, "node \(node.name) is not ready: \($0)",
-        fix: "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
+        fix: node.isShuttingDown
+          ? "if 'keelson down' was interrupted, \(start)\notherwise, see 'keelson help nodes'"
+          : "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
     }
     let containers = node.containerFailure.map {
       finding(

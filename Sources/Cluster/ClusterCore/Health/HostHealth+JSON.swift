@@ -25,6 +25,9 @@ extension HostHealth {
     encryptsStore = json["encryptsStore"] == true
     unreadableKeys = json["unreadableKeys"]?.amount ?? 0
     isHistoryFailing = json["isHistoryFailing"] == true
+    hasTestPods = json["hasTestPods"] == true
+    isOverloaded = json["isOverloaded"] == true
+    problems = (json["problems"]?.array ?? []).map(ComponentProblem.init)
   }
 
   public var json: JSONValue {
@@ -35,7 +38,8 @@ extension HostHealth {
       "holdsAPIAddress": .bool(holdsAPIAddress), "reachesStore": .bool(reachesStore),
       "registration": .string(registration.rawValue), "unreadableKeys": .integer(unreadableKeys),
       "isHistoryFailing": .bool(isHistoryFailing), "encryptsStore": .bool(encryptsStore),
-      "otherCluster": .optional(otherCluster?.description),
+      "otherCluster": .optional(otherCluster?.description), "hasTestPods": .bool(hasTestPods),
+      "isOverloaded": .bool(isOverloaded), "problems": .array(problems.map(\.json)),
       "members": .array(members.map(\.json)), "components": .array(components.map(\.json)),
       "nodes": .array(nodes.map(\.json)), "disks": .array(disks.map(\.json)),
       "certificates": .array(certificates.map(\.json)),
@@ -62,18 +66,39 @@ extension HostHealth.Component {
   }
 }
 
+extension HostHealth.ComponentProblem {
+  /// A kind of a later release counts as `other`.
+  fileprivate init(_ json: JSONValue) {
+    func text(_ name: String) -> String { json[name]?.string ?? "" }
+    let problem = Problem(
+      Problem.Kind(rawValue: text("kind")) ?? .other, subject: text("subject"), text("message"),
+      fix: text("fix"))
+    self.init(problem, of: text("component"))
+  }
+
+  fileprivate var json: JSONValue {
+    [
+      "component": .string(component), "kind": .string(problem.kind.rawValue),
+      "subject": .string(problem.subject), "message": .string(problem.message),
+      "fix": .string(problem.fix),
+    ]
+  }
+}
+
 extension HostHealth.Disk {
   fileprivate init?(_ json: JSONValue) {
     guard let path = json["path"]?.string, let total = json["totalBytes"]?.amount,
       let available = json["availableBytes"]?.amount
     else { return nil }
     self.init(path: path, totalBytes: total, availableBytes: available)
+    (lacksInodes, failure) = (json["lacksInodes"] == true, json["failure"]?.string)
   }
 
   fileprivate var json: JSONValue {
     [
       "path": .string(path), "totalBytes": .integer(totalBytes),
-      "availableBytes": .integer(availableBytes),
+      "availableBytes": .integer(availableBytes), "lacksInodes": .bool(lacksInodes),
+      "failure": .optional(failure),
     ]
   }
 }
@@ -124,6 +149,7 @@ extension NodeHealth {
   fileprivate init?(_ json: JSONValue) {
     guard let name = json["name"]?.string else { return nil }
     self.init(name: name, hasHeartbeat: json["hasHeartbeat"] == true)
+    isShuttingDown = json["isShuttingDown"] == true
     notReady = json["notReady"]?.string
     containerFailure = json["containerFailure"]?.string
     pressures = json["pressures"]?.list(\.string) ?? []
@@ -133,6 +159,7 @@ extension NodeHealth {
   var json: JSONValue {
     [
       "name": .string(name), "hasHeartbeat": .bool(hasHeartbeat), "notReady": .optional(notReady),
+      "isShuttingDown": .bool(isShuttingDown),
       "containerFailure": .optional(containerFailure),
       "pressures": .array(pressures.map(JSONValue.string)), "version": .string(version),
     ]

@@ -26,6 +26,11 @@ public struct HostHealth: Hashable, Sendable {
   public var unreadableKeys: Int64 = 0
   /// Whether an API server cannot record the cluster history.
   public var isHistoryFailing = false
+  /// Whether the host has the test pods that other hosts connect to.
+  public var hasTestPods = false
+  /// Whether the host's CPUs are so busy that its processes may respond late.
+  public var isOverloaded = false
+  public var problems: [ComponentProblem] = []
   public var members: [MemberHealth] = []
   public var components: [Component] = []
   public var nodes: [NodeHealth] = []
@@ -36,6 +41,18 @@ public struct HostHealth: Hashable, Sendable {
     self.version = version
     self.time = time
     self.directory = directory
+  }
+
+  public static let supervisorName = "supervise"
+
+  /// A problem that a process has reported.
+  public struct ComponentProblem: Hashable, Sendable {
+    public let component: String
+    public let problem: Problem
+
+    public init(_ problem: Problem, of component: String) {
+      (self.component, self.problem) = (component, problem)
+    }
   }
 
   /// The state of the host's record in the store.
@@ -74,6 +91,10 @@ public struct HostHealth: Hashable, Sendable {
     public let path: String
     public let totalBytes: Int64
     public let availableBytes: Int64
+    /// Whether no space is available because all inodes are in use.
+    public var lacksInodes = false
+    /// The reason why the file system rejects all writes.
+    public var failure: String?
 
     public init(path: String, totalBytes: Int64, availableBytes: Int64) {
       self.path = path
@@ -121,6 +142,9 @@ public struct MemberHealth: Hashable, Sendable {
   /// The `errors` of the status response. An alarm has the form "memberID:7 alarm:NOSPACE ".
   public var errors: [String] = []
 
+  /// The failure of a member that has accepted the connection.
+  public static let slowResponse = "request timed out"
+
   public init(name: String, host: String, url: String) {
     self.name = name
     self.host = host
@@ -149,6 +173,8 @@ public struct NodeHealth: Hashable, Sendable {
   public var hasHeartbeat: Bool
   /// The agent's reason why the node is not ready.
   public var notReady: String?
+  /// Whether the node's pods were stopped for a shutdown.
+  public var isShuttingDown = false
   /// The reason why containers cannot start, on a node whose runtime is `containers`.
   public var containerFailure: String?
   /// The pressure conditions that are true, such as `DiskPressure`.

@@ -24,6 +24,12 @@ public struct StoreHealth: Sendable {
       isReachable || members.contains(where: \.servesReads) ? true : isComplete ? false : nil
   }
 
+  /// Whether there is no quorum although a majority of the members is running.
+  public var mayBeElecting: Bool {
+    let running = members.filter { $0.failure == nil || $0.failure == MemberHealth.slowResponse }
+    return hasQuorum == false && running.count(where: \.isVoter) > voterCount / 2
+  }
+
   var voterCount: Int { members.count(where: \.isVoter) }
   var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads } }
   /// A leader that was cut off still claims leadership for a moment, but serves no reads.

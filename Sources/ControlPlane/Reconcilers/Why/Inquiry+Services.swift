@@ -16,6 +16,9 @@ extension Inquiry {
       return cause.causing("\(service.title) has no external address")
     }
     let endpoints = readyEndpoints(of: service)
+    if endpoints == 0, hasOnlyCompletedPods(selector, near: service) {
+      return Explanation("\(service.title) has no endpoints, because all its pods have completed")
+    }
     if let cause = obstacle(to: service, selector, endpoints: endpoints) {
       return cause.causing("\(service.title) has no ready endpoints")
     }
@@ -25,6 +28,16 @@ extension Inquiry {
     }
     return Explanation(
       state, remedy: undeclaredPort(of: service, pods(by: selector, near: service)))
+  }
+
+  private func hasOnlyCompletedPods(_ selector: [(String, String)], near service: StoredObject)
+    -> Bool
+  {
+    let phases = view.objects(.pod, in: service.meta.namespace)
+      .filter { pod in selector.allSatisfy { pod.meta.labels[$0] == $1 } }
+      .map { $0.json["status"]?["phase"]?.string }
+    return !selector.isEmpty && phases.contains("Succeeded")
+      && phases.allSatisfy { $0 == "Succeeded" || $0 == "Failed" }
   }
 
   private func obstacle(

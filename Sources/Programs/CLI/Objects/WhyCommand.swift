@@ -1,5 +1,6 @@
 import Base
 import CLICore
+import Cluster
 import CommandKit
 import Daemons
 import EventLoop
@@ -47,6 +48,7 @@ private struct WhyRun {
   /// Returns 1 if a named object does not exist.
   func run() async throws -> Int32 {
     var code: Int32 = 0
+    var health: HealthQuery?
     for key in try await keys() {
       guard let object = try await access.object(key)?.named(as: key.kind) else {
         complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
@@ -61,7 +63,15 @@ private struct WhyRun {
       let explanation = try await access.explanation(
         of: object, scheduling: try values.scheduling())
       say(explanation.sentence)
+      if HealthQuery.kinds.contains(key.kind), !values.isGiven("endpoints") {
+        if health == nil {
+          health = await HealthQuery(directory: access.admission?.folder, loop: loop)
+        }
+        for line in health?.lines(about: object) ?? [] { say(line) }
+      }
+      // A bound claim fails for reasons on its node, and not because of a change.
       if explanation.chain.count > 1 || explanation.remedy != nil,
+        object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {
         say(Report.lastChange(change))

@@ -1,0 +1,119 @@
+import Base
+
+/// The findings for the problems that the components report themselves.
+extension ClusterHealth {
+  private struct Report {
+    let host: ObservedHost
+    let component: String
+    let problem: Problem
+
+    /// Reports with the same identity are one finding.
+    var identity: [String] {
+      guard problem.subject.isEmpty else { return [problem.kind.rawValue, problem.subject] }
+      return [
+        problem.kind == .other ? problem.message : problem.kind.rawValue, host.name, component,
+      ]
+    }
+  }
+
+  /// Other hosts need this time to notice that a host's test pods are back.
+  private static let recoverySeconds: Int64 = 20
+
+  var problemFindings: [Finding] {
+    let reports = snapshot.hosts.flatMap { host in
+      (host.report?.problems ?? []).map {
+        Report(host: host, component: $0.component, problem: $0.problem)
+      }
+    }
+    // Several hosts can report the same object, or the same other host.
+    var seen: Set<[String]> = []
+    let distinct = reports.filter { $0.problem.kind != .peerNetwork && isCurrent($0) }.filter {
+      seen.insert($0.identity).inserted
+    }
+    let broken = Set(distinct.filter { $0.problem.kind == .podNetwork }.map(\.host.name))
+    return distinct.map(finding(of:))
+      + peerFindings(reports.filter { $0.problem.kind == .peerNetwork && isCurrent($0) })
+      .filter { !broken.contains($0.host) }
+  }
+
+  private func finding(of report: Report) -> Finding {
+    let problem = report.problem
+    let host = problem.kind == .peerIngress ? host(ofNode: problem.subject) : report.host
+    let isOwn = problem.subject.isEmpty
+    let name = report.component == report.host.name ? "the node agent" : report.component
+    let source = name + (isSingleHost ? "" : " on \(report.host.name)")
+    let isCheck = report.component == HostHealth.supervisorName && problem.kind != .other
+    return Finding(
+      problem.kind.finding, host: host?.name ?? "",
+      subject: isOwn ? report.component : problem.subject,
+      (isOwn && !isCheck ? source + ": " : "") + problem.message, fix: problem.fix)
+  }
+
+  /// A failed connection to another host means nothing if that host has no test pods, as with an
+  /// earlier release, or if it has only just started.
+  private func isCurrent(_ report: Report) -> Bool {
+    guard [.peerNetwork, .peerIngress].contains(report.problem.kind) else { return true }
+    guard let peer = host(ofNode: report.problem.subject) else { return false }
+    switch peer.response {
+    case .report(let own):
+      return own.hasTestPods && own.uptimeSeconds ?? 0 >= Self.recoverySeconds
+    case .unsupported, .refused: return false
+    case .failed, .unreachable: return true
+    }
+  }
+
+  /// In a single-host cluster, all nodes are on the one host.
+  private func host(ofNode name: String) -> ObservedHost? {
+    isSingleHost ? local : snapshot.hosts.first { $0.name == name }
+  }
+
+  /// Returns one finding for each host that the failed connections have in common.
+  private func peerFindings(_ reports: [Report]) -> [Finding] {
+    var (remaining, findings) = (reports, [Finding]())
+    func ends(_ report: Report) -> [String] {
+      [report.host.name, host(ofNode: report.problem.subject)?.name ?? ""]
+    }
+    func weight(_ host: ObservedHost) -> [Int] {
+      let own = remaining.filter { ends($0).contains(host.name) }
+      let isBroken = host.report?.problems.contains { $0.problem.kind == .podNetwork } ?? true
+      return [
+        own.isEmpty || !isBroken ? 0 : 1, Set(own.flatMap(ends)).count,
+        own.count { ends($0)[1] == host.name },
+      ]
+    }
+    while !remaining.isEmpty,
+      let worst = snapshot.hosts.sorted(by: { $0.name < $1.name })
+        .max(by: { weight($0).lexicographicallyPrecedes(weight($1)) })
+    {
+      let own = remaining.filter { ends($0).contains(worst.name) }
+      remaining.removeAll { ends($0).contains(worst.name) }
+      let others = Set(own.flatMap(ends)).subtracting([worst.name]).sorted()
+      let summary =
+        others.isEmpty
+        ? "" : "pod traffic between \(worst.name) and \(others.joined(separator: ", ")) fails: "
+      findings.append(
+        Finding(
+          .podNetworkDown, host: worst.name, summary + own[0].problem.message,
+          fix: own[0].problem.fix))
+    }
+    return findings
+  }
+}
+
+extension Problem.Kind {
+  fileprivate var finding: Finding.ID {
+    switch self {
+    case .podNetwork, .peerNetwork: .podNetworkDown
+    case .clusterDNS: .clusterDNSDown
+    case .service: .servicesDown
+    case .ingress, .peerIngress: .ingressDown
+    case .servedCertificateInvalid: .servedCertificateInvalid
+    case .servedCertificateExpiring: .servedCertificateExpiring
+    case .certificateOrder: .certificateOrderFailed
+    case .notification: .notificationsFailing
+    case .ingressBackend: .backendUnreachable
+    case .volumeFull: .volumeFull
+    case .other: .componentProblem
+    }
+  }
+}

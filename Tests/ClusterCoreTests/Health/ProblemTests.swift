@@ -1,0 +1,76 @@
+import Base
+import ClusterCore
+import JSON
+import Testing
+
+@Suite struct `The problems that components report` {
+  private var snapshot = healthy()
+
+  init() {
+    for index in 0..<4 { snapshot.edit(index) { $0.hasTestPods = true } }
+  }
+
+  private mutating func report(_ kind: Problem.Kind, about subject: String, on index: Int) {
+    let problem = Problem(kind, subject: subject, "failed", fix: "fix it")
+    snapshot.edit(index) { $0.problems.append(.init(problem, of: "p")) }
+  }
+
+  @Test(arguments: Problem.Kind.allCases)
+  mutating func `each kind needs action, also after a transfer`(kind: Problem.Kind) throws {
+    report(kind, about: "c1", on: 3)
+    let sent = try #require(snapshot.hosts[3].report)
+    #expect(HostHealth(sent.json) == sent && ClusterHealth(snapshot).needsAction)
+  }
+
+  @Test(arguments: 0..<4, [false, true])
+  mutating func `the host that is cut off is named once`(broken: Int, isOneWay: Bool) {
+    let names = snapshot.hosts.map(\.name)
+    for other in 0..<4 where other != broken {
+      report(.peerNetwork, about: names[other], on: broken)
+      if !isOneWay { report(.peerNetwork, about: names[broken], on: other) }
+    }
+    #expect(ClusterHealth(snapshot).findings.map(\.host) == [names[broken]])
+  }
+
+  @Test mutating func `a host whose own pods fail has one network finding`() {
+    report(.podNetwork, about: "", on: 3)
+    report(.peerNetwork, about: "n1", on: 0)
+    #expect(snapshot.ids == ["PodNetworkDown"])
+  }
+
+  @Test mutating func `a host that is off, old or starting has no network finding`() {
+    for name in ["c2", "c3", "n1"] { report(.peerNetwork, about: name, on: 0) }
+    snapshot.edit(1) { $0.hasTestPods = false }
+    snapshot.edit(2) { $0.uptimeSeconds = 3 }
+    snapshot.powerOff(3)
+    #expect(snapshot.ids == ["HostUnreachable"])
+  }
+
+  @Test mutating func `an object that all nodes report is one finding, which why shows`() {
+    for index in 0..<4 { report(.servedCertificateInvalid, about: "ingress/a/b", on: index) }
+    let health = ClusterHealth(snapshot)
+    #expect(health.findings(about: "ingress", namespace: "a", name: "b", node: "").count == 1)
+    #expect(health.findings(about: "ingress", namespace: "c", name: "b", node: "").isEmpty)
+  }
+
+  @Test mutating func `a slow member on an overloaded host is not reported`() {
+    (snapshot.members[1].failure, snapshot.members[1].servesReads) = (
+      MemberHealth.slowResponse, false
+    )
+    #expect(snapshot.ids == ["StoreUnreachable"])
+    snapshot.edit(1) { $0.isOverloaded = true }
+    #expect(snapshot.ids == [])
+  }
+
+  @Test mutating func `a reboot needs a spare member, and ignores a full volume`() throws {
+    let host = Host(name: "c1", address: try #require(IPv4Address("192.0.2.1")), roles: .all)
+    report(.volumeFull, about: "persistentvolumeclaim/a/b", on: 0)
+    let check = RebootCheck(status: ClusterHealth(snapshot).json)
+    #expect(check.degradation == nil && check.downtime(without: host) == nil)
+    let small = RebootCheck(status: ClusterHealth(healthy(controlHosts: 2)).json)
+    #expect(small.downtime(without: host) == "the store has no quorum")
+    snapshot.powerOff(3)
+    #expect(RebootCheck(status: ClusterHealth(snapshot).json).degradation != nil)
+    #expect(RebootCheck(status: .null).degradation != nil)
+  }
+}
