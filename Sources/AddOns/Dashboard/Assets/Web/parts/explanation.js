@@ -2,6 +2,7 @@
 
 import { pause, reasonOf, requestJSON } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { healthWithPods } from "../model/health.js";
 import { KINDS } from "../model/objects.js";
 import { family } from "../sources/family.js";
 import { reading } from "../sources/reading.js";
@@ -22,6 +23,17 @@ export function explanation(object) {
     value.details && h("details", {}, h("summary", {}, "Details"), h("pre", {}, value.details)),
     value.isPartial && causes.length > 0
       && h("small", {}, "This diagnosis uses only the objects that you have permission to read."));
+}
+
+/** Returns an object's health. An Ingress's own status does not show a bad backend or path. */
+export function diagnosedHealth(object) {
+  const health = healthWithPods(object, family().podsOf(object));
+  if (object.kind !== "Ingress" || health.tone !== "good") return health;
+  const { value } = answerAbout(object);
+  if (!value) return { tone: "idle", word: "Has address" };
+  const [state, ...causes] = value.chain;
+  const isFailing = causes.length > 0 && !state.endsWith("is not handled by Keelson");
+  return isFailing ? { tone: "bad", word: "Failing" } : health;
 }
 
 function answerAbout(object) {

@@ -2,7 +2,7 @@
 
 import { h } from "../core/dom.js";
 import { addressOf, go, route } from "../core/route.js";
-import { containerHealth, healthOf, healthWithPods } from "../model/health.js";
+import { containerHealth, healthOf } from "../model/health.js";
 import { ago, bytes, cores, counted } from "../model/numbers.js";
 import {
   KINDS, ROLLOUT_KINDS, containerStatusesOf, containersOf, ownerOf, pairsOf, parseReference,
@@ -14,7 +14,7 @@ import { podUsage } from "../sources/usage.js";
 import { find, watch } from "../sources/watch.js";
 import { actionButtons, isAllowed } from "./actions.js";
 import { eventsAbout } from "./events.js";
-import { explanation } from "./explanation.js";
+import { diagnosedHealth, explanation } from "./explanation.js";
 import { badge, button, facts, icon, notice, objectLink, omitted, placeholder } from "./widgets.js";
 
 const PODS_MAX = 20;
@@ -69,7 +69,7 @@ function details(object) {
   const labels = pairsOf(object.metadata.labels).map((label) => h("code.chip", {}, label));
   return [
     h("div.row.actions", {},
-      badge(healthWithPods(object, pods)),
+      badge(diagnosedHealth(object)),
       pods.length > 0 && viewLink("Logs", "logs", referenceTo(pods[0])),
       ROLLOUT_KINDS.includes(object.kind) && viewLink("Rollout", "rollouts", referenceTo(object)),
       object.kind === "Pod" && isAllowed({ verb: "create", subresource: "exec" }, object)

@@ -1,7 +1,8 @@
 // Draws who calls whom as arrows, and who owns whom within each workload's box.
 
 import { h } from "../core/dom.js";
-import { healthOf, healthWithPods } from "../model/health.js";
+import { healthOf } from "../model/health.js";
+import { diagnosedHealth } from "../parts/explanation.js";
 import { componentsOf, layOut } from "../model/layout.js";
 import { WORKLOAD_KINDS, ownerOf } from "../model/objects.js";
 import {
@@ -143,7 +144,7 @@ function box({ node, x, y, width, height }, namespace) {
     return h("button.box.service", { ...inspecting(node), style },
       h("small", {}, "Service"), name, h("small.clipped", {}, ports));
   }
-  const health = healthWithPods(node, family().podsOf(node));
+  const health = diagnosedHealth(node);
   return h("div.box", { key: metadata.uid, class: health.tone, style },
     h("button.head", inspecting(node),
       h("span.spread", {}, name, badge(health)), h("small.clipped", {}, captionOf(node))),

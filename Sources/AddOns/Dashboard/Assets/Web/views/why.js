@@ -5,7 +5,7 @@ import { route } from "../core/route.js";
 import { remembered } from "../core/screen.js";
 import { healthOf, healthWithPods } from "../model/health.js";
 import { qualifiedName } from "../model/objects.js";
-import { explanation } from "../parts/explanation.js";
+import { diagnosedHealth, explanation } from "../parts/explanation.js";
 import {
   badge, heading, matchesFilter, nothing, notice, objectLink, omitted, placeholder,
 } from "../parts/widgets.js";
@@ -13,6 +13,8 @@ import { family } from "../sources/family.js";
 import { watch } from "../sources/watch.js";
 
 const CARDS_MAX = 20;
+/** Each Ingress takes a request to the server. */
+const INGRESSES_MAX = 100;
 const OTHER_KINDS = ["Node", "Namespace", "PersistentVolumeClaim", "Service", "Ingress"];
 
 export const whyView = {
@@ -33,16 +35,32 @@ function troubles() {
   const others = OTHER_KINDS.map((kind) => watch(kind).items);
   const owners = family();
   const slices = watch("EndpointSlice");
-  return remembered("troubles", [owners, slices.items, ...others], () => {
+  const pods = watch("Pod").items;
+  const failing = watch("Ingress").items.slice(0, INGRESSES_MAX)
+    .map((object) => ({ object, health: diagnosedHealth(object) }))
+    .filter(({ health }) => health.tone === "bad");
+  return [...failing, ...remembered("troubles", [owners, slices.items, ...others], () => {
     const unserved = unservedServices(slices.items);
     const judged = others.flat().map((object) => {
-      const isUnserved = object.kind === "Service" && unserved.has(qualifiedName(object));
+      const isUnserved = object.kind === "Service" && unserved.has(qualifiedName(object))
+        && !hasOnlyCompletedPods(object, pods);
       const health = isUnserved ? { tone: "wait", word: "No endpoints" } : healthOf(object);
       return { object, health };
     });
     const all = [...owners.roots.flatMap((root) => troublesOf(root, owners)), ...judged];
     return ["bad", "wait"].flatMap((tone) => all.filter(({ health }) => health.tone === tone));
-  });
+  })];
+}
+
+/** Such a Service needs no endpoints. Compose creates one for a migration, for example. */
+function hasOnlyCompletedPods({ metadata, spec }, pods) {
+  const selector = Object.entries(spec.selector ?? {});
+  const phases = pods
+    .filter((pod) => pod.metadata.namespace === metadata.namespace
+      && selector.every(([name, value]) => pod.metadata.labels?.[name] === value))
+    .map(({ status }) => status?.phase);
+  return selector.length > 0 && phases.includes("Succeeded")
+    && phases.every((phase) => ["Succeeded", "Failed"].includes(phase));
 }
 
 /** A workload in trouble speaks for its pods. One that is well may still own something stuck. */

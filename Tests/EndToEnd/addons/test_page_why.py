@@ -1,0 +1,30 @@
+"""The dashboard's Why view agrees with what the clients of an Ingress or a Service get."""
+
+import lab
+import page_rig
+from page_rig import service, workload
+
+
+def ingress(name, backend):
+    return {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": name},
+            "spec": {"ingressClassName": "why", "rules": [{"host": f"{name}.test", "http": {"paths": [
+                {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": backend, "port": {"number": 80}}}}]}}]}}
+
+
+class Why(page_rig.BrowserCase):
+    @classmethod
+    def prepare(cls):
+        classes = "/apis/networking.k8s.io/v1/ingressclasses"
+        cls.cluster.call("POST", classes, {"metadata": {"name": "why"}, "spec": {"controller": "keelson.dev/ingress"}})
+        cls.addClassCleanup(cls.cluster.call, "DELETE", f"{classes}/why")
+        cls.create(workload("web"), service("web", 80), service("migrate", 80), ingress("good", "web"), ingress("bad", "missing"),
+                   lab.pod("migrate", "true", restartPolicy="Never", metadata={"labels": {"app": "migrate"}}))
+
+    @lab.slow(15)
+    def test_a_bad_backend_is_listed_and_a_finished_migration_is_not(self):
+        lab.until(lambda: self.get("bad", "ingresses")["status"].get("loadBalancer", {}).get("ingress")
+                  and self.get("migrate")["status"]["phase"] == "Succeeded", "an address and the migration")
+        self.show("why")
+        self.page.wait(".trouble", "ingress/bad is only partly served")
+        self.page.wait_count(".trouble", 1)
+        self.assertIn("all its pods have completed", self.cluster.keelson("why", "service/migrate", "-n", self.namespace).stdout)
