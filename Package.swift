@@ -297,7 +297,7 @@ let table = [
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
       "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore", "StoreCommands",
-    ]),
+    ], excluded: ["Units"], plugins: ["EmbedPlugin"]),
 
   Row(
     "Simulator", "Simulation", .shell,

@@ -53,6 +53,32 @@ import Testing
     #expect(try harness.condition("Ready", of: "node")?["status"] == "True")
   }
 
+  @Test(arguments: [false, true])
+  func `kept pods stop in the same order, and start again`(reboots: Bool) throws {
+    var (harness, request) = (NodeHarness(), shutdown)
+    request.keepsPods = true
+    #expect(try NodeShutdown(decoding: request.encoded) == request)
+    harness.start()
+    let policies = ["web": "Always", "job": "OnFailure", "once": "Never"]
+    for uid in policies.keys.sorted() { harness.want(uid, policy: policies[uid] ?? "") }
+    harness.pass(.seconds(2))
+    harness.give(.shutdown(request))
+    harness.pass(.seconds(1))
+    #expect(try harness.condition("Ready", of: "pods/web")?["status"] == "False")
+    #expect(harness.orderedGrace("web") == nil)
+    harness.pass(.seconds(30))
+    #expect(harness.node.runtime.running.isEmpty && harness.node.shutdownProgress == .reported)
+    if reboots {
+      harness.reboot()
+      harness.start()
+    } else {
+      harness.give(.shutdown(nil))
+    }
+    harness.pass(.seconds(2))
+    #expect(["web", "job", "once"].map(harness.running) == [1, 1, 0])
+    #expect(try harness.phase("once") == "Failed" && harness.phase("web") == "Running")
+  }
+
   @Test func `calling it off spares the pods that were not yet told`() {
     var harness = announced()
     harness.give(.shutdown(nil))

@@ -7,6 +7,7 @@ import PackagePlugin
 @main
 struct EmbedPlugin: BuildToolPlugin {
   private static let sources: [String: (directory: String, suffixes: [String])] = [
+    "Cluster": ("Units", [".service"]),
     "Dashboard": ("Assets/Web", [".html", ".css", ".js", ".svg"]),
     "Manual": ("Pages", [".md", "aliases.txt"]),
     "NodeNetworkCore": ("Ingress/Scripts", [".lua"]),

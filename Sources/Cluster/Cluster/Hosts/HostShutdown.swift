@@ -12,8 +12,10 @@ struct HostShutdown {
 
   func start(because reason: String) throws {
     logger.error("stopping all cluster processes on this host", ["reason": reason])
+    // Other hosts may already be replacing the pods, so these must stop quickly.
     // This path names the running program, even after its file was replaced.
-    var down = ProcessSpecification("/proc/self/exe", ["down", "--dir", directory.path])
+    var down = ProcessSpecification(
+      "/proc/self/exe", ["down", "--dir", directory.path, "--grace-period=0s"])
     down.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
     down.newSession = true
     _ = try Process.spawn(down)

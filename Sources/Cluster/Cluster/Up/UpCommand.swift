@@ -112,15 +112,26 @@ extension Command {
     flags.declare(
       "purge", .boolean,
       help: "also delete the cluster directory, including the store's data, keys and volumes")
+    flags.declare(
+      "grace-period", .duration, default: GracefulStop.gracePeriodDefault,
+      help: "maximum termination grace period for pods; with 0s or --purge, they get no preStop "
+        + "hook and at most 10s")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, _ in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
       if values.boolean("purge"), plan.membership != nil {
         throw CommandError(
           "cannot use --purge on a host that is part of a multi-host cluster",
           advice: "run 'keelson reset' to remove this host from the cluster")
       }
+      guard values.duration("grace-period") >= .zero else {
+        throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
+      }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
+      if !values.boolean("purge") {
+        try await GracefulStop(plan: plan, directory: folder, loop: loop)
+          .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
+      }
       try stop.run()
       guard values.boolean("purge") else { return 0 }
       try stop.purge(namedAs: clusterPath(values))
@@ -138,6 +149,7 @@ func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws 
       advice: "run 'keelson up' to restart it; see \(folder.log(of: "supervise"))")
   }
   guard values.isGiven("pid-file") else { return 0 }
+  ServiceCgroup.adopt(clusterOf: pid)
   let path = values.text("pid-file")
   do {
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)

@@ -46,7 +46,8 @@ struct NodeUpkeep {
           for field in reported.members { present[field.name] = field.value }
         }
       case .array(let reported):
-        let types = Set(reported.compactMap { $0["type"]?.string })
+        var types = Set(reported.compactMap { $0["type"]?.string })
+        if report?.json["hasNoExternalIP"] == true { types.insert("ExternalIP") }
         let others = (status[member.name]?.array ?? []).filter {
           $0["type"]?.string.map { !types.contains($0) } ?? false
         }

@@ -17,6 +17,17 @@ extension AgentPod {
       && (supplies.host.isBare || isStuck)
   }
 
+  /// Whether no container runs or is about to start.
+  var runsNothing: Bool {
+    let standing = PodStanding(orders: orders, record: record)
+    return ordering == nil && (orders?.containers ?? []).allSatisfy(standing.hasEnded)
+  }
+
+  /// Whether the pod's restart policy allows its containers to be stopped and started again.
+  var canRestart: Bool {
+    pod?.restartPolicy != .never || (ordering ?? orders)?.containers.isEmpty != false
+  }
+
   func isAboutToLeave(now: Instant) -> Bool {
     guard let disruption, let endsSince, !hasLeft else { return false }
     // A pod may have been ending for long when it is told to hurry.

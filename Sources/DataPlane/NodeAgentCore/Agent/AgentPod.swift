@@ -51,6 +51,8 @@ struct AgentPod: Sendable {
   /// The reason for which this life of the agent has given the pod up.
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
+  /// The terms on which the containers are stopped until the node starts again.
+  private(set) var suspension: DisruptionTerms?
   /// Gathered here until the next plan tells them.
   var remarks: [EventMessage] = []
 
@@ -148,14 +150,14 @@ struct AgentPod: Sendable {
   private mutating func startGrace(now: Instant) {
     var drainSeconds = 0
     switch desire {
-    case .run where disruption == nil:
+    case .run where disruption == nil && suspension == nil:
       endsSince = nil
       return
     // It was deleted before the node gave it up, so the control plane says how long it drains.
     case .stop(let pod) where disruption?.drains != false && orders?.failure?.disruption == nil:
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
     case .run(let pod), .stop(let pod):
-      guard disruption?.drains == true, !pod.isDrained else { break }
+      guard (disruption ?? suspension)?.drains == true, !pod.isDrained else { break }
       drainSeconds = min(DisruptionTerms.drainSecondsMax, pod.gracePeriodSeconds)
     case .gone, .invalid: break
     }
@@ -167,6 +169,12 @@ struct AgentPod: Sendable {
   mutating func evict(_ failure: PodFailure, now: Instant) {
     eviction = failure
     evictedAt = now
+    startGrace(now: now)
+  }
+
+  /// Stops the containers without failing the pod, or with nil lets them start again.
+  mutating func suspend(_ terms: DisruptionTerms?, now: Instant) {
+    suspension = terms
     startGrace(now: now)
   }
 
@@ -380,6 +388,7 @@ struct AgentPod: Sendable {
     view.endsSince = endsSince
     view.eviction =
       eviction ?? supplies.host.excess.map { PodFailure(reason: "Evicted", message: $0) }
+    view.suspension = suspension
     view.sidecars = pod?.sidecars ?? []
     view.health = health.verdicts(of: pod)
     // Without a supervisor, exits go unnoticed and the containers block on their output.

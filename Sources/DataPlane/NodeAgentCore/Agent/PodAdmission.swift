@@ -120,7 +120,7 @@ extension AgentCore {
     if refusal != nil { wake(uid, at: turn.now + Self.retryDelay) }
     guard pod.admittedAt == nil else { return nil }
     if pod.orders == nil {
-      if shutdown != nil { return NodeShutdown.refusal }
+      if shutdown?.announcement.keepsPods == false { return NodeShutdown.refusal }
       if let failure = pod.rank.refusal(under: gauge.pressures, demands: pod.demands) {
         return failure
       }

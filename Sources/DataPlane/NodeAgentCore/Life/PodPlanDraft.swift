@@ -57,6 +57,7 @@ struct PodPlanDraft {
       return stop(pod)
     }
     let isOver = standing.isOver(pod)
+    if view.suspension != nil, !isOver { return stop(pod) }
     if let setup = pod.setup, !isOver {
       guard enterGround(graceSeconds: pod.gracePeriodSeconds) else { return }
       if orders.sandbox != nil, view.resizeRefusal == nil { orders.resources = setup.resources }
@@ -279,7 +280,8 @@ struct PodPlanDraft {
     let order = orders.containers[index]
     // Its end was its own, and must not read as one that we caused.
     if case .exited = standing.position(of: order) { return }
-    let graceMax = (view.eviction ?? orders.failure)?.disruption?.graceSecondsMax ?? .max
+    let terms = (view.eviction ?? orders.failure)?.disruption ?? view.suspension
+    let graceMax = terms?.graceSecondsMax ?? .max
     let grace = Int64(max(0, min(graceSeconds, graceMax))) * 1000
     var since = since
     if let earlier = order.stop, earlier.graceMilliseconds <= grace { return }

@@ -62,6 +62,8 @@ public struct PodPlanner: Sendable {
     public var isBare = true
     /// Why the pod must leave the node although it runs.
     public var eviction: PodFailure?
+    /// The terms on which the containers are stopped until the node starts again.
+    public var suspension: DisruptionTerms?
     /// Why the node does not give the pod the resources that it asks for by now.
     public var resizeRefusal: WaitingReason?
     public var runtime = RuntimeClass.process

@@ -10,6 +10,11 @@ public struct NodeShutdown: Hashable, Sendable {
   /// The longest grace period of ordinary pods, which end first.
   public let graceSeconds: Int
   public let criticalGraceSeconds: Int
+  /// Whether the pods' containers start again after the shutdown, as for `keelson down`. Otherwise
+  /// the pods fail, as with the kubelet.
+  public var keepsPods = false
+  /// Whether the pods first leave their Services. That is useless if no other node keeps running.
+  public var drains = true
 
   public enum Progress: String, Sendable {
     case stopping
@@ -49,16 +54,19 @@ public struct NodeShutdown: Hashable, Sendable {
     let grace = isCritical ? criticalGraceSeconds : graceSeconds
     return PodFailure(
       reason: "Terminated", message: "Pod was terminated in response to imminent node shutdown.",
-      disruption: DisruptionTerms(graceSecondsMax: grace, drains: true))
+      disruption: DisruptionTerms(graceSecondsMax: grace, drains: drains))
   }
 
   // MARK: - In the node's folder
 
   private static let format = "keelson.node-shutdown/1"
+  /// An agent that cannot keep the pods must ignore the request instead of failing them.
+  private static let keepingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {
     let value: JSONValue = [
-      "format": .string(Self.format), "id": .string(id), "boot": .string(boot),
+      "format": .string(keepsPods ? Self.keepingFormat : Self.format), "id": .string(id),
+      "boot": .string(boot), "drains": .bool(drains),
       "graceSeconds": .number(JSONNumber(Int64(graceSeconds))),
       "criticalGraceSeconds": .number(JSONNumber(Int64(criticalGraceSeconds))),
     ]
@@ -66,10 +74,13 @@ public struct NodeShutdown: Hashable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let json = try? JSONValue(parsing: bytes)
+    let keepsPods = json?["format"]?.string == Self.keepingFormat
+    let file = try FileReader(bytes, format: keepsPods ? Self.keepingFormat : Self.format)
     self.init(
       id: try file["id"].string(), boot: try file["boot"].string(),
       graceSeconds: try file["graceSeconds"].graceSeconds(),
       criticalGraceSeconds: try file["criticalGraceSeconds"].graceSeconds())
+    (self.keepsPods, drains) = (keepsPods, json?["drains"] != false)
   }
 }

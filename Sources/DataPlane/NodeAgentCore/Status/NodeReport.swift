@@ -21,6 +21,8 @@ public struct NodeReport: Hashable, Sendable {
   var isShuttingDown = false
   /// The reason why the CNI plugins cannot set up pods; nil if they can, or are not used.
   public var networkProblem: String?
+  /// The reason why the node's disk cannot be written; nil if it can.
+  public var diskProblem: String?
   /// When each condition took its present state.
   var transitions: [String: Transition] = [:]
   public var isolation: Isolation
@@ -176,6 +178,7 @@ public struct NodeReport: Hashable, Sendable {
     }
     return .present([
       "apiVersion": "v1", "kind": "Node",
+      "hasNoExternalIP": registration.externalAddresses == [] ? true : nil,
       "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
       "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
       ServiceLinks.capability: true, "storage": storage,
@@ -201,6 +204,9 @@ public struct NodeReport: Hashable, Sendable {
     let name: JSONValue = ["type": "Hostname", "address": .string(facts.hostName)]
     let own = [address, ipv6Address?.description].compactMap(\.self)
     return [name] + own.map { ["type": "InternalIP", "address": .string($0)] }
+      + (registration.externalAddresses ?? []).map {
+        ["type": "ExternalIP", "address": .string("\($0)")]
+      }
   }
 
   /// The conditions' states, by type.
@@ -210,7 +216,8 @@ public struct NodeReport: Hashable, Sendable {
       (Self.containersUnavailable, isolation.containersLack != nil),
     ]
     let shortages = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
-    return [("Ready", !isShuttingDown && networkProblem == nil)] + shortages + own
+    let isReady = !isShuttingDown && networkProblem == nil && diskProblem == nil
+    return [("Ready", isReady)] + shortages + own
   }
 
   mutating func noteTransitions(at time: WallTime) {
@@ -225,6 +232,8 @@ public struct NodeReport: Hashable, Sendable {
 
   /// Another one of our own, which says why the node cannot run containers.
   public static let containersUnavailable = "ContainersUnavailable"
+  /// The message of the `Ready` condition during a shutdown, as in the kubelet.
+  public static let shutdownMessage = "node is shutting down"
 
   private var limitsWords: (reason: String, message: String) {
     let unkept = isolation.unkeptLimits.joined(separator: " and ")
@@ -241,7 +250,10 @@ public struct NodeReport: Hashable, Sendable {
       object["lastTransitionTime"] = transitions[type].map { .string($0.time.rfc3339) }
       if type == "Ready", isShuttingDown {
         object["reason"] = "KubeletNotReady"
-        object["message"] = "node is shutting down"
+        object["message"] = .string(Self.shutdownMessage)
+      } else if type == "Ready", let diskProblem {
+        object["reason"] = "KubeletNotReady"
+        object["message"] = .string(diskProblem)
       } else if type == "Ready", let networkProblem {
         object["reason"] = "KubeletNotReady"
         object["message"] = .string(

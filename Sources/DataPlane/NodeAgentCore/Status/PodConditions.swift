@@ -13,7 +13,8 @@ struct PodConditions {
 
   var all: [PodStatus.Condition] {
     // A pod that its node is about to end leaves its Services by not being ready.
-    let unready = containers.filter { !$0.isReady || disruption != nil }.map(\.name)
+    let isStopping = disruption != nil || view.suspension != nil
+    let unready = containers.filter { !$0.isReady || isStopping }.map(\.name)
     let isReady = unready.isEmpty
     var (reason, message) = ("", "")
     switch phase {

@@ -1,0 +1,70 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// The first step of `keelson down`. While all components still run, the node agents remove their
+/// pods from the Services, run their hooks and stop their containers.
+struct GracefulStop {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  /// With the critical pods, the stop then fits into the timeout of the systemd unit.
+  static let gracePeriodDefault = "5m"
+
+  func run(gracePeriod: Duration, steps: Steps) async throws {
+    let processes = try ClusterProcesses(folder: directory)
+    // In a multi-host cluster, a node without pods must also stop accepting them.
+    let nodes = try plan.nodes.filter { try processes.process($0) != nil }
+      .filter { try plan.membership != nil || !processes.podSupervisors(of: $0).isEmpty }
+    guard !nodes.isEmpty, gracePeriod > .zero else { return }
+    let seconds = min(Int(gracePeriod.components.seconds), DisruptionTerms.graceSecondsLimit)
+    var request = NodeShutdown(
+      id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.boot(), graceSeconds: seconds,
+      criticalGraceSeconds: min(seconds, 30))
+    request.keepsPods = true
+    request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }
+    do {
+      let all = nodes.map { ShutdownFiles(NodeDirectory(directory.node($0))) }
+      // A request of `keelson node shutdown` stays in effect.
+      for files in all where (try? files.announcement())?.keepsPods != false {
+        try files.announce(request)
+      }
+      for files in all { try await wait(for: files) }
+      steps.done("containers", "stopped gracefully")
+    } catch {
+      let reason = (error as? CommandError)?.message ?? "\(error)"
+      complain("Warning: stopping the pods without their hooks and grace periods: \(reason)")
+    }
+  }
+
+  /// Cancels the request of a `keelson down` that was interrupted.
+  func cancel() throws {
+    for node in plan.nodes {
+      let files = ShutdownFiles(NodeDirectory(directory.node(node)))
+      if (try? files.announcement())?.keepsPods == true { try files.withdraw() }
+    }
+  }
+
+  private func wait(for files: ShutdownFiles) async throws {
+    guard let request = try files.announcement() else { return }
+    func wait(for goal: [NodeShutdown.Progress], within limit: Duration, _ failure: String)
+      async throws
+    {
+      try await loop.awaiting(within: limit, { CommandError(failure) }) { () -> Bool? in
+        guard try files.announcement() == request else { return true }
+        return try files.progress(of: request).map(goal.contains) == true ? true : nil
+      }
+    }
+    try await wait(
+      for: [.stopping, .stopped, .reported], within: ClusterStatus.timeout * 4,
+      "the node agent is not responding, or is of an earlier release")
+    try await wait(for: [.stopped, .reported], within: request.timeMax, "timed out")
+    // The store may have no quorum.
+    try? await wait(for: [.reported], within: .seconds(request.drains ? 2 : 1), "")
+  }
+}

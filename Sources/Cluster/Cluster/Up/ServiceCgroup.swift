@@ -1,0 +1,31 @@
+import Base
+import CommandKit
+import Linux
+
+/// The cgroup of the systemd unit that runs this `keelson up`.
+enum ServiceCgroup {
+  private static let root = "/sys/fs/cgroup"
+
+  /// Moves a cluster that was started from a login into the unit. At a reboot, systemd would
+  /// otherwise stop its processes with that session, before the unit stops the pods.
+  static func adopt(clusterOf supervisor: Int32) {
+    guard let own = path(of: "self"), own.hasSuffix(bytes: ".service"),
+      let former = path(of: "\(supervisor)"), former != own,
+      let members = try? Files.read("\(root)\(former)/cgroup.procs").text
+    else { return }
+    for pid in members.split(byte: "\n") {
+      let program = (try? Files.linkTarget("/proc/\(pid)/exe"))?.split(byte: "/").last ?? ""
+      guard ["keelson", "haproxy", "bird"].contains(where: { program.hasPrefix($0) }) else {
+        continue
+      }
+      // The process may have exited.
+      try? Files.open("\(root)\(own)/cgroup.procs", .write).write(Bytes(String(pid)))
+    }
+  }
+
+  /// Returns nil without cgroup v2.
+  private static func path(of process: String) -> String? {
+    (try? Files.read("/proc/\(process)/cgroup").text)?.split(byte: "\n")
+      .compactMap { $0.removingPrefix("0::") }.first.map { String($0) }
+  }
+}
