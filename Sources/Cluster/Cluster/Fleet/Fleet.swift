@@ -9,7 +9,7 @@ import Linux
 /// observe again.
 struct Fleet {
   private let inventory: Inventory
-  private let hosts: [RemoteHost]
+  let hosts: [RemoteHost]
   private let program: Bytes
   private let files: [String: Bytes]
   private var plan: FleetPlan
@@ -46,7 +46,8 @@ struct Fleet {
     program = try read(try inventory.program.map(local) ?? Machine.executablePath())
     files = try inventory.files.mapValues { try read(local($0)) }
     func digest(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
-    plan = FleetPlan(program: digest(program), files: files.mapValues(digest))
+    plan = FleetPlan(
+      program: digest(program), files: files.mapValues(digest), unit: digest(RemoteHost.unit))
   }
 
   /// With `onlyTelling` nothing is changed.
@@ -140,6 +141,9 @@ struct Fleet {
         )
       }
       try carryOut(change, on: host)
+      if finding.service == nil, [.found, .join].contains(change) {
+        complain("Warning: \(host.name) does not use systemd, so Keelson does not start at boot")
+      }
       steps.done(host.name, change.description)
       changeCount += 1
     }
@@ -168,6 +172,7 @@ struct Fleet {
         "KEELSON_REPLACE=\(own.name) keelson token create --ttl 2m --roles \(own.roles)")
       try host.join(registrar.entry.host.address, tokenIn: line)
     case .start: try host.run("keelson up")
+    case .enableService: try host.enableService()
     case .upgrade: try host.run("keelson upgrade apply")
     case .conflict(let reason): throw CommandError(reason)
     }

@@ -5,12 +5,39 @@ extension Command {
   public static let fleet = Command(
     CommandTable(
       program: "keelson fleet",
-      summary: "Set up, repair and upgrade hosts over SSH from an inventory file.",
+      summary: "Set up, repair, upgrade and reboot hosts over SSH from an inventory file.",
       rows: [
         fleetVerb("plan", "Show how the hosts differ from the inventory file."),
         fleetVerb("apply", "Change the hosts to match the inventory file."),
+        fleetReboot,
       ]),
     name: "fleet")
+
+  private static let fleetReboot = Command(
+    "reboot", summary: "Drain and reboot the hosts one at a time.", operands: .files
+  ) {
+    var flags = FlagSet(command: "keelson fleet reboot", operands: "FILE [HOST...]")
+    flags.declare(
+      "allow-downtime", .boolean,
+      help: "also reboot a host without which the store, the API or all pods are unavailable")
+    flags.declare(
+      "timeout", .duration, default: "15m",
+      help: "maximum time for each drain, each boot and each recovery")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      onLoop { loop in
+        guard let file = values.operands.first else {
+          throw BadFlag("expected an inventory file; see 'keelson help fleet' for an example")
+        }
+        try await FleetReboot(
+          hosts: try Fleet(inventory: file).hosts, allowsDowntime: values.boolean("allow-downtime"),
+          timeout: values.duration("timeout"), loop: loop
+        ).run(Array(values.operands.dropFirst()))
+        return 0
+      }
+    }
+  }
 
   private static func fleetVerb(_ name: String, _ summary: String) -> Command {
     Command(name, summary: summary, operands: .files) {

@@ -15,7 +15,9 @@ struct RemoteHost {
   static let folder = "/var/lib/keelson"
   /// It comes before the package's in every PATH, systemd's too.
   static let programPath = "/usr/local/bin/keelson"
-  private static let patience = Duration.seconds(900)
+  /// It takes precedence over the package's unit, as the binary does.
+  private static let unitPath = "/usr/local/lib/systemd/system/keelson.service"
+  static let unit = Bytes(embeddedFiles["keelson.service"] ?? "")
 
   var name: String { entry.host.name }
   var identityFlags: String {
@@ -36,6 +38,13 @@ struct RemoteHost {
     try write(program, to: Self.programPath, mode: "755", trial: #""$new" version"#)
   }
 
+  /// The unit takes over the running cluster.
+  func enableService() throws {
+    try run("umask 022; mkdir -p \(Files.folder(of: Self.unitPath))")
+    try write(Self.unit, to: Self.unitPath, mode: "644")
+    try run("systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
+  }
+
   /// Runs `keelson join` with the token in the output of `keelson token create`.
   @discardableResult
   func join(_ address: IPv4Address, tokenIn text: String) throws -> String {
@@ -45,14 +54,16 @@ struct RemoteHost {
 
   /// Runs a shell command and returns its output. An error includes the last lines of stderr.
   @discardableResult
-  func run(_ line: String, input: Bytes = Bytes()) throws -> String {
+  func run(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)) throws
+    -> String
+  {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
     let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
     let arguments = ssh.dropFirst() + ["--", entry.destination, command]
     let run: ProgramRun
     do {
       run = try ProgramRun(
-        ProcessSpecification(ssh[0], Array(arguments)), input: input, patience: Self.patience)
+        ProcessSpecification(ssh[0], Array(arguments)), input: input, patience: timeout)
     } catch {
       throw CommandError(error.message)
     }
@@ -73,7 +84,10 @@ struct RemoteHost {
       [digest(of: #""$(command -v keelson)""#, as: "program")]
       + files.enumerated().map { digest(of: "\(Self.folder)/\($1)".shellWord, as: "file-\($0)") }
       + [
-        "if [ -f \(Self.folder)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi"
+        digest(of: Self.unitPath, as: "unit"),
+        "if [ -d /run/systemd/system ]; then echo keelson-service "
+          + "$(systemctl is-enabled keelson 2> /dev/null) $(systemctl is-active keelson); fi",
+        "if [ -f \(Self.folder)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
       ]
     var facts: [Substring: Substring] = [:]
     for line in try run(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
@@ -86,6 +100,9 @@ struct RemoteHost {
     var finding = FleetPlan.Finding()
     finding.program = digest("program")
     for (index, file) in files.enumerated() { finding.files[file] = digest("file-\(index)") }
+    finding.service = facts["keelson-service"].map {
+      FleetPlan.Service(unit: digest("unit"), isEnabledAndActive: $0 == "enabled active")
+    }
     finding.hasCluster = facts["keelson-report"] != nil
     finding.report = facts["keelson-report"].flatMap {
       HostReport(try? JSONValue(parsing: Bytes(String($0))))

@@ -11,8 +11,21 @@ public struct FleetPlan: Sendable {
     public var hasCluster = false
     /// Nil where that is no cluster of several hosts, or where its program cannot tell.
     public var report: HostReport?
+    /// Nil on a host without systemd.
+    public var service: Service?
 
     public init() {}
+  }
+
+  /// The state of the systemd unit.
+  public struct Service: Hashable, Sendable {
+    /// The digest of the unit file that `keelson fleet` has installed.
+    let unit: String?
+    public let isEnabledAndActive: Bool
+
+    public init(unit: String?, isEnabledAndActive: Bool) {
+      (self.unit, self.isEnabledAndActive) = (unit, isEnabledAndActive)
+    }
   }
 
   public enum Change: Hashable, Sendable, CustomStringConvertible {
@@ -23,6 +36,7 @@ public struct FleetPlan: Sendable {
     /// `keelson up` mends this drift.
     case start(drift: String)
     case upgrade(processes: [String])
+    case enableService
     /// Only a person may resolve this, since data would be lost.
     case conflict(String)
 
@@ -35,6 +49,7 @@ public struct FleetPlan: Sendable {
       case .start(let drift): "\(drift): run keelson up"
       case .upgrade(let processes):
         "outdated \(processes.joined(separator: ", ")): run keelson upgrade apply"
+      case .enableService: "does not start at boot with the current unit: enable keelson.service"
       case .conflict(let reason): reason
       }
     }
@@ -44,11 +59,13 @@ public struct FleetPlan: Sendable {
 
   private let program: String
   private let files: [String: String]
+  private let unit: String
   /// The cluster that the hosts are to be in; nil while there is none.
   public var cluster: String?
 
-  /// `program` and the values of `files` are the digests that every host is to have.
-  public init(program: String, files: [String: String]) {
+  /// `program`, `unit` and the values of `files` are the digests that every host must have.
+  public init(program: String, files: [String: String], unit: String = "") {
+    self.unit = unit
     self.program = program
     self.files = files
   }
@@ -61,14 +78,17 @@ public struct FleetPlan: Sendable {
     for name in files.keys.sorted() where found.files[name] != files[name] {
       changes.append(.copy(file: name, isMissing: found.files[name] == nil))
     }
-    guard found.hasCluster else { return changes + [cluster == nil ? .found : .join] }
+    // The unit would create a single-host cluster, so it comes last.
+    let isEnabled = found.service.map { $0.unit == unit && $0.isEnabledAndActive } ?? true
+    let service: [Change] = isEnabled ? [] : [.enableService]
+    guard found.hasCluster else { return changes + [cluster == nil ? .found : .join] + service }
     guard let report = found.report else { return changes }
     var drift = [("not running", report.stopped), ("no valid certificate", report.unsound)]
       .filter { !$1.isEmpty }.map { "\($0) (\($1.joined(separator: ", ")))" }
     if host.roles.isServer, !report.host.isServing { drift.append("join was interrupted") }
     if !drift.isEmpty { changes.append(.start(drift: drift.joined(separator: "; "))) }
     if !report.outdated.isEmpty { changes.append(.upgrade(processes: report.outdated)) }
-    return changes
+    return changes + service
   }
 
   private func conflict(_ wanted: Host, _ found: Finding) -> String? {

@@ -1,0 +1,118 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import JSON
+
+/// Reboots hosts one at a time. The cluster must be healthy before and after each reboot.
+struct FleetReboot {
+  let hosts: [RemoteHost]
+  let allowsDowntime: Bool
+  /// The limit for each drain, each boot and each recovery.
+  let timeout: Duration
+  let loop: EventLoop
+  private let steps = Steps()
+
+  private static let readBootID = "echo keelson-boot $(cat /proc/sys/kernel/random/boot_id)"
+
+  init(hosts: [RemoteHost], allowsDowntime: Bool, timeout: Duration, loop: EventLoop) {
+    (self.hosts, self.allowsDowntime, self.timeout, self.loop) = (
+      hosts, allowsDowntime, timeout, loop
+    )
+  }
+
+  /// Reboots the named hosts, or all of them if there are no names.
+  func run(_ names: [String]) async throws {
+    if let unknown = names.first(where: { name in !hosts.contains { $0.name == name } }) {
+      throw BadFlag("the inventory file has no host \"\(unknown)\"")
+    }
+    guard let control = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) }) else {
+      throw BadFlag("the inventory file has no control plane host")
+    }
+    let selected = hosts.filter { names.isEmpty || names.contains($0.name) }
+    let before = try check(on: control)
+    for host in selected { try requireRebootable(host, before) }
+    for host in selected {
+      if let reason = try check(on: control).degradation { throw Self.degraded(reason, host) }
+      try await reboot(
+        host, control: control, drains: before.downtime(without: host.entry.host) == nil)
+    }
+  }
+
+  private func requireRebootable(_ host: RemoteHost, _ check: RebootCheck) throws {
+    if let reason = check.degradation { throw Self.degraded(reason, host) }
+    if !allowsDowntime, let loss = check.downtime(without: host.entry.host) {
+      throw CommandError(
+        "refusing to reboot \(host.name): \(loss) while it is down",
+        advice: "to reboot it anyway, add --allow-downtime")
+    }
+    guard try host.inspect(files: []).service?.isEnabledAndActive == true else {
+      throw CommandError(
+        "refusing to reboot \(host.name): it does not start Keelson at boot",
+        advice: "run 'keelson fleet apply'; the host must use systemd")
+    }
+  }
+
+  private static func degraded(_ reason: String, _ host: RemoteHost) -> CommandError {
+    CommandError(
+      "refusing to reboot \(host.name): \(reason)",
+      advice: "fix the problems that 'keelson status' shows, then run the command again")
+  }
+
+  private func reboot(_ host: RemoteHost, control: RemoteHost, drains: Bool) async throws {
+    let isNode = host.entry.host.roles.contains(.node)
+    if isNode, drains {
+      try control.run(
+        "keelson hosts __drain \(host.name) --timeout \(timeout.goText)",
+        timeout: timeout + .seconds(60))
+      steps.done(host.name, "drained")
+    }
+    let boot = try bootID(of: host)
+    // The connection may end before the command returns.
+    var last = ""
+    do { try host.run("systemctl reboot") } catch { last = Self.message(error) }
+    try await loop.awaiting(within: timeout, every: .seconds(2)) {
+      stopped(at: host, "it has not booted again" + (last.isEmpty ? "" : ": " + last))
+    } _: {
+      (try? bootID(of: host)).flatMap { $0 == boot ? nil : true }
+    }
+    steps.done(host.name, "rebooted")
+    try await loop.awaiting(within: timeout, every: .seconds(2)) {
+      stopped(at: host, last)
+    } _: { () -> Bool? in
+      do {
+        guard let reason = try check(on: control).degradation else { return true }
+        last = reason
+      } catch {
+        last = Self.message(error)
+      }
+      return nil
+    }
+    if isNode { try control.run("keelson hosts __uncordon \(host.name)") }
+    steps.done(host.name, "the cluster is healthy")
+  }
+
+  private func stopped(at host: RemoteHost, _ reason: String) -> CommandError {
+    CommandError(
+      "timed out waiting for \(host.name): \(reason)",
+      advice: "fix the host, run 'kubectl uncordon \(host.name)', and name the remaining hosts in "
+        + "the next 'keelson fleet reboot'")
+  }
+
+  private func bootID(of host: RemoteHost) throws -> String? {
+    try host.run(Self.readBootID).split(whereSeparator: \.isNewline)
+      .last { $0.hasPrefix("keelson-boot ") }.map(String.init)
+  }
+
+  /// A login may print a greeting before the output.
+  private func check(on control: RemoteHost) throws -> RebootCheck {
+    let output = try control.run("echo keelson-status; keelson status -o json || true")
+    let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()
+    return RebootCheck(
+      status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)
+  }
+
+  private static func message(_ error: any Error) -> String {
+    (error as? CommandError)?.message ?? "\(error)"
+  }
+}

@@ -1,0 +1,40 @@
+public import JSON
+
+/// Decides from the output of `keelson status -o json` whether a host may be rebooted.
+public struct RebootCheck {
+  private let status: JSONValue
+
+  /// The findings that do not reduce the cluster's ability to do without one host.
+  private static let harmless: Set<Finding.ID> = [
+    .diskAlmostFull, .unreadableKeys, .historyFailing, .storeAlmostFull, .certificateExpiring,
+    .backupFailed, .backupTooOld, .backupIncomplete, .backupNotEncrypted, .backupsPaused,
+    .rehearsalFailed, .servedCertificateInvalid, .servedCertificateExpiring,
+    .certificateOrderFailed, .notificationsFailing, .volumeFull, .componentProblem, .versionsDiffer,
+    .backendUnreachable,
+  ]
+
+  public init(status: JSONValue) {
+    self.status = status
+  }
+
+  /// The reason why the cluster is degraded, or nil if it is not.
+  public var degradation: String? {
+    guard let findings = status["findings"]?.array else { return "'keelson status' has no result" }
+    return findings.first {
+      $0["id"]?.string.flatMap(Finding.ID.init).map(Self.harmless.contains) != true
+    }.map { $0["message"]?.string ?? "unknown problem" }
+  }
+
+  /// What a healthy cluster loses while the host is down, or nil if it loses nothing.
+  public func downtime(without host: Host) -> String? {
+    let others = (status["hosts"]?.array ?? []).filter { $0["name"]?.string != host.name }
+      .compactMap { $0["roles"]?.string.flatMap { HostRoles($0) } }
+    if host.roles.contains(.store), status["store"]?["failureTolerance"]?.int64 ?? 0 < 1 {
+      return "the store has no quorum"
+    }
+    let roles: [(HostRoles, String)] = [(.controlPlane, "control plane host"), (.node, "node")]
+    return roles.first { role, _ in
+      host.roles.contains(role) && !others.contains { $0.contains(role) }
+    }.map { "the cluster has no \($1)" }
+  }
+}
