@@ -91,9 +91,31 @@ import Testing
     #expect(repair.filter { $0.hasPrefix("-A") } == added)
   }
 
-  @Test func `a table that firewalld owns is recognized`() {
-    let owned = "table inet firewalld { # handle 3 progname firewalld\n\tflags owner,persist\n}"
-    #expect(FirewalldListing(owned).isLocked)
-    #expect(!FirewalldListing("table inet firewalld { # handle 3\n}").isLocked)
+  @Test func `every rich rule of firewalld limits the source or the port`() {
+    let old = #"rule family="ipv4" source address="192.0.2.9/32" accept"#
+    let update = FirewalldPolicy.update(from: [.forward: [old]], activeZones: "", to: rules)
+    let lines = (update.script ?? "").split(byte: "\n").filter { $0.hasPrefix("--policy") }.map(
+      String.init)
+    #expect(
+      lines.contains("--policy=keelson-forward --remove-rich-rule=" + old) && lines.count == 20)
+    #expect(lines.allSatisfy { $0.contains(bytes: "source") || $0.contains(bytes: " port ") })
+  }
+
+  @Test func `the pod range gets a firewalld zone unless it has one`() {
+    func addsRange(besides zones: String) -> Bool? {
+      FirewalldPolicy.update(from: [:], activeZones: zones, to: rules).script?
+        .contains(bytes: "--zone=keelson --add-source=10.244.0.0/16")
+    }
+    #expect(addsRange(besides: "public (default)\n  interfaces: eth0\n") == true)
+    #expect(addsRange(besides: "trusted\n  sources: 10.244.0.0/16\n") == false)
+  }
+
+  @Test func `a port that was opened only at run time prevents a reload`() {
+    let saved = "public (default)\n  interfaces: \n  ports: 22/tcp\n  rich rules: \n"
+    let runtime = "public (default, active)\n  interfaces: eth0\n  ports: 22/tcp 2222/tcp\n"
+    #expect(
+      FirewalldPolicy.unsavedSettings(runtime: runtime, permanent: saved) == [
+        "public: ports: 2222/tcp"
+      ])
   }
 }

@@ -10,8 +10,10 @@ enum FirewallTable: Hashable {
   /// The `filter` table of iptables, which Docker and ufw use.
   case iptables(IPFamily, isLegacy: Bool)
   case firewalld
+  /// firewalld's table, if only firewalld may change it (`NftablesTableOwner=yes`).
+  case firewalldPolicies
 
-  private static let timeout = Duration.seconds(30)
+  private static let timeout = Duration.seconds(60)
 
   /// Finds the tables without starting a process. Each comes with a version that changes when its
   /// rules change, or with nil for iptables-legacy, whose changes cannot be detected.
@@ -27,10 +29,12 @@ enum FirewallTable: Hashable {
         of: FirewallChain.hooks + own, in: "filter", family: family)
       if !version.isEmpty { found.append((.iptables(family, isLegacy: false), version)) }
     }
+    let chains = FirewallChain.hooks.map(FirewalldListing.baseChain) + own
     let version = try NFTablesReader.version(
-      of: FirewallChain.hooks.map(FirewalldListing.baseChain) + own, in: FirewalldListing.table,
-      family: nil)
-    return found + (version.isEmpty ? [] : [(.firewalld, version)])
+      of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldListing.table, family: nil)
+    guard !version.isEmpty else { return found }
+    let isOwned = try NFTablesReader.hasOwner(table: FirewalldListing.table)
+    return found + [(isOwned ? .firewalldPolicies : .firewalld, version)]
   }
 
   /// Reads the table and plans its change.
@@ -39,39 +43,38 @@ enum FirewallTable: Hashable {
     case .iptables(let family, _):
       return IPTablesListing(try run("save", ["-t", "filter"]), family: family).update(to: rules)
     case .firewalld:
-      let listing = FirewalldListing(
-        try run("", ["--handle", "--terse", "list", "table", "inet", FirewalldListing.table]))
-      let update = listing.update(to: rules)
-      guard update.script == nil || !listing.isLocked else {
-        throw CommandError(
-          "firewalld does not allow other programs to add rules",
-          advice: "set NftablesTableOwner=no in /etc/firewalld/firewalld.conf, "
-            + "then run 'systemctl restart firewalld'")
-      }
-      return update
+      let arguments = ["--handle", "--terse", "list", "table", "inet", FirewalldListing.table]
+      return FirewalldListing(try run("", arguments)).update(to: rules)
+    case .firewalldPolicies: return try FirewalldClient().update(to: rules)
     }
   }
 
-  /// Applies the script of a `FirewallUpdate` in one transaction.
+  /// Applies the script of a `FirewallUpdate`.
   func apply(_ script: String) throws {
+    if self == .firewalldPolicies { return try FirewalldClient().apply(script) }
     let arguments = self == .firewalld ? ["-f", "-"] : ["--noflush", "--wait", "10"]
     _ = try run("restore", arguments, input: script)
   }
 
   private func run(_ verb: String, _ arguments: [String], input: String = "") throws -> String {
-    let names: [String]
-    switch self {
-    case .firewalld: names = ["nft"]
-    case .iptables(let family, let isLegacy):
-      let base = family == .v4 ? "iptables" : "ip6tables"
-      // A distribution that has only one variant may omit the variant's name.
-      names = ["\(base)-\(isLegacy ? "legacy" : "nft")-\(verb)", "\(base)-\(verb)"]
+    guard case .iptables(let family, let isLegacy) = self else {
+      return try Self.run(["nft"], of: "nftables", arguments, input: input)
     }
+    let base = family == .v4 ? "iptables" : "ip6tables"
+    // A distribution that has only one variant may omit the variant's name.
+    let names = ["\(base)-\(isLegacy ? "legacy" : "nft")-\(verb)", "\(base)-\(verb)"]
+    return try Self.run(names, of: "iptables", arguments, input: input)
+  }
+
+  /// Runs the first of the programs that is installed, and returns its output.
+  static func run(_ names: [String], of package: String, _ arguments: [String], input: String = "")
+    throws -> String
+  {
     guard let path = names.compactMap({ Process.find($0, path: ProgramRun.searchPath) }).first
     else {
       throw CommandError(
         "the program \(names[0]) was not found",
-        advice: "install the package \(self == .firewalld ? "nftables" : "iptables")")
+        advice: "install the package \(package)")
     }
     let run = try ProgramRun(
       ProcessSpecification(path, arguments), input: Bytes(input), patience: Self.timeout)

@@ -6,8 +6,10 @@ import NodeNetworkCore
 
 /// Reads the parts of the nftables ruleset that the host firewall rules depend on, over netlink.
 enum NFTablesReader {
-  /// `NFT_MSG_GETCHAIN` and `NFT_MSG_GETRULE`.
-  private static let (getChain, getRule): (UInt16, UInt16) = (0x0A04, 0x0A07)
+  /// `NFT_MSG_GETTABLE`, `NFT_MSG_GETCHAIN` and `NFT_MSG_GETRULE`.
+  private static let (getTable, getChain, getRule): (UInt16, UInt16, UInt16) = (
+    0x0A01, 0x0A04, 0x0A07
+  )
   /// The size of `struct nfgenmsg`.
   private static let headerBytes = 4
 
@@ -46,6 +48,15 @@ enum NFTablesReader {
       version += try kernel.dump(rules, despiteChanges: true) { try field(3, of: $0)?.value }
     }
     return version
+  }
+
+  /// Whether an `inet` table has the flag `owner`, with which only one process can change it.
+  static func hasOwner(table: String) throws(Errno) -> Bool {
+    var kernel = try NetlinkSocket(.netfilter)
+    let request = NetlinkMessage(
+      type: getTable, header: Bytes([1, 0, 0, 0]), [NetlinkAttribute(1, text: table)])
+    let flags = try kernel.answer(to: request) { try field(2, of: $0)?.value.array ?? [] }
+    return (flags.last ?? 0) & 2 != 0
   }
 
   /// Returns the chains whose policy is `drop`, except in the tables that Keelson adds rules to.

@@ -6,6 +6,8 @@ public struct ClusterTraffic: Sendable {
   public var networks: [Network] = []
   /// The interfaces that only pods and nodes of the cluster can send on.
   public var interfaces: [String] = []
+  /// The addresses of the cluster's other hosts.
+  public var hosts: [IPRange] = []
   /// The host's TCP ports that pods connect to.
   public var podPorts: [UInt16] = []
   /// The other nodes and hosts, grouped by the ports that they connect to.
@@ -25,6 +27,9 @@ public struct ClusterTraffic: Sendable {
     public var remote: [IPRange] = []
     /// Whether CNI plugins create the pods' interfaces, whose names are then unknown.
     public var usesPlugins = false
+
+    /// The addresses of all pods, and of this host's nodes.
+    var senders: [IPRange] { [pods] + local.filter { !pods.contains($0) } }
 
     public init(pods: IPRange, services: IPRange) {
       self.pods = pods
@@ -90,7 +95,11 @@ public struct ClusterTraffic: Sendable {
 
   private func forwardRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .forward, family: network.pods.family)
-    var rules = interfaces.map { name in base.with(Self.podTraffic) { $0.interface = name } }
+    // Other hosts send to this host's pods through the tunnel.
+    let sources = network.senders + hosts.filter { $0.family == base.family }
+    var rules = interfaces.map { name in
+      base.with(Self.podTraffic) { ($0.interface, $0.interfaceSources) = (name, sources) }
+    }
     rules.append(base.with(nil) { ($0.source, $0.connection) = (network.pods, .established) })
     for range in [network.pods] + network.local.filter({ !network.pods.contains($0) }) {
       rules.append(base.with(nil) { ($0.destination, $0.connection) = (range, .established) })
@@ -111,7 +120,9 @@ public struct ClusterTraffic: Sendable {
   /// Pods reach only Services and `podPorts`, so the host's other closed ports stay closed to them.
   private func inputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .input, family: network.pods.family)
-    var senders = interfaces.map { name in base.with(nil) { $0.interface = name } }
+    var senders = interfaces.map { name in
+      base.with(nil) { ($0.interface, $0.interfaceSources) = (name, network.senders) }
+    }
     if network.usesPlugins || !network.remote.isEmpty {
       senders.append(base.with(nil) { $0.source = network.pods })
     }

@@ -27,6 +27,8 @@ public struct FirewallRule: Hashable, Sendable {
   /// An interface name, or a prefix followed by `*`. It is the outgoing interface in the output
   /// chain, and the incoming interface in all other chains.
   var interface: String?
+  /// The addresses that send on `interface`, for a firewall that cannot match interfaces.
+  var interfaceSources: [IPRange] = []
   var source: IPRange?
   var destination: IPRange?
   var ports: Ports?

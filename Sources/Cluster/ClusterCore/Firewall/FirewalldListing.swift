@@ -3,12 +3,10 @@ import Base
 /// firewalld's nftables table, as `nft --handle list table` prints it.
 ///
 /// Keelson adds its chains to that table, because an `accept` in another table cannot override a
-/// `reject`. A firewalld zone would open every host port to pods, and a new firewalld policy needs
-/// a reload, which discards the administrator's runtime configuration.
+/// `reject`. A firewalld zone would open every host port to pods. A `FirewalldPolicy` needs a
+/// reload and cannot match interfaces, so it is used only if the table is locked.
 public struct FirewalldListing: Sendable {
   public static let table = "firewalld"
-  /// Whether the kernel lets only firewalld change the table (`NftablesTableOwner=yes`).
-  public private(set) var isLocked = false
   private var chains: [String: [String]] = [:]
 
   public init(_ text: String) {
@@ -22,8 +20,6 @@ public struct FirewalldListing: Sendable {
       } else if words.count == 3, words[0] == "chain" {
         current = words[1]
         chains[words[1]] = []
-      } else if words.first == "flags", line.contains(bytes: "owner") {
-        isLocked = true
       }
     }
   }
