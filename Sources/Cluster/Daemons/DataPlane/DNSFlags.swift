@@ -44,6 +44,9 @@ struct DNSFlags {
       "forward", .repeated, help: "upstream DNS servers, as ADDRESS[:PORT]; overrides --resolv-conf"
     )
     flags.declare(
+      "stub-domain", .repeated,
+      help: "DNS server for the names in a domain, as DOMAIN=ADDRESS[:PORT]; can be repeated")
+    flags.declare(
       "upstream-netns", .text,
       help: "path of the network namespace in which to query upstream DNS servers")
     flags.declare(
@@ -79,6 +82,11 @@ struct DNSFlags {
     settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
     settings.furtherClients = try furtherClients()
     settings.upstreams = try upstreams()
+    for stub in try StubDomain.all(values.list("stub-domain"), flag: "stub-domain") {
+      // Such a query would only wait for itself.
+      guard stub.server != SocketAddress(settings.address) else { continue }
+      settings.stubDomains[stub.domain, default: []].append(stub.server)
+    }
     settings.upstreamNetwork = text("upstream-netns")
     settings.folder = text("data-dir")
     let links = values.repeated("agent-dir").map(ResolverLinks.init)
@@ -131,7 +139,7 @@ struct DNSFlags {
     values.text(name).isEmpty ? nil : values.text(name)
   }
 
-  private static func server(_ text: String) -> SocketAddress? {
+  static func server(_ text: String) -> SocketAddress? {
     let address = SocketHost(text).map { SocketAddress($0, port: 53) } ?? SocketAddress(flag: text)
     return address?.port == 0 ? nil : address
   }

@@ -46,6 +46,9 @@ public final class DNSServer {
       core.zone.index = index
       logger.info("loaded DNS records from the disk cache", ["services": index.serviceCount])
     }
+    for (domain, servers) in settings.stubDomains {
+      take(.stubDomainAdded(domain, servers: servers.map(\.description)))
+    }
     refreshUpstreams()
     upstreamTimer = loop.scheduleRepeating(every: Self.upstreamInterval, refreshUpstreams)
   }
@@ -155,7 +158,8 @@ public final class DNSServer {
   }
 
   private func ask(_ attempt: UpstreamAttempt) {
-    guard let server = upstreams?.first(where: { $0.description == attempt.upstream }) else {
+    let servers = (upstreams ?? []) + settings.stubDomains.values.joined()
+    guard let server = servers.first(where: { $0.description == attempt.upstream }) else {
       return take(
         .attemptEnded(attempt, .failed(reason: "the server was removed from the upstream list")))
     }

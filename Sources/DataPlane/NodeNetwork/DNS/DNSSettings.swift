@@ -11,6 +11,8 @@ public struct DNSSettings: Sendable {
   /// The clients that are served beside the cluster's pods and nodes, and the host itself.
   public var furtherClients: [IPRange] = []
   public var upstreams = Upstreams.fixed([])
+  /// The domains whose names are resolved by their own servers instead of the upstreams.
+  public var stubDomains: [DomainName: [SocketAddress]] = [:]
   /// The file of the network namespace from which upstreams are asked; nil for the process' own.
   public var upstreamNetwork: String?
   /// The folder for the copy of the records; nil for no copy.

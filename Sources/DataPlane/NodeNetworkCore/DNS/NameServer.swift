@@ -25,6 +25,7 @@ public struct NameServer {
     /// Answers `ask`.
     case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
     case upstreamsChanged([String])
+    case stubDomainAdded(DomainName, servers: [String])
   }
 
   public enum Effect: Hashable {
@@ -79,6 +80,7 @@ public struct NameServer {
       cache.insert(ended.answer, for: attempt.lookup, at: now)
       let answer = cache.answer(to: attempt.lookup, at: now) ?? ended.answer.lasting(seconds: 0)
       for request in ended.requests { advance(request, with: answer, at: now, into: &effects) }
+    case .stubDomainAdded(let domain, let servers): forwarder.use(servers, for: domain)
     case .upstreamsChanged(let addresses):
       forwarder.use(addresses)
       cache = ResponseCache()

@@ -7,6 +7,9 @@ struct Forwarder {
   typealias Effect = NameServer.Effect
 
   private var upstreams: Upstreams
+  /// The servers of the stub domains, the longest domain first.
+  private var stubs: [(domain: DomainName, upstreams: Upstreams)] = []
+  private let seed: UInt64
   private var flights: [Lookup: Flight] = [:]
   private var waitingClients = Tally<IPAddress>()
   private var waitingOwners = Tally<String>()
@@ -29,13 +32,30 @@ struct Forwarder {
   }
 
   init(seed: UInt64) {
-    upstreams = Upstreams(seed: seed)
+    (upstreams, self.seed) = (Upstreams(seed: seed), seed)
   }
 
   var hasWaitingClients: Bool { waitingClients.total > 0 }
 
   mutating func use(_ addresses: [String]) {
     upstreams.replace(by: addresses)
+  }
+
+  mutating func use(_ addresses: [String], for domain: DomainName) {
+    var servers = Upstreams(seed: seed &+ UInt64(stubs.count) &+ 1)
+    servers.replace(by: addresses)
+    stubs.append((domain, servers))
+    stubs.sort { $0.domain.labels.count > $1.domain.labels.count }
+  }
+
+  /// Changes the servers that are responsible for a name. No other server is ever asked for it.
+  private mutating func withUpstreams<Value>(
+    for name: DomainName, _ body: (inout Upstreams) -> Value
+  ) -> Value {
+    guard let index = stubs.firstIndex(where: { name.stem(in: $0.domain) != nil }) else {
+      return body(&upstreams)
+    }
+    return body(&stubs[index].upstreams)
   }
 
   func hasRoom(for request: NameRequest) -> Bool {
@@ -51,7 +71,7 @@ struct Forwarder {
   {
     let lookup = request.lookup
     if flights[lookup] == nil {
-      var untried = upstreams.order(at: now)
+      var untried = withUpstreams(for: lookup.question.name) { $0.order(at: now) }
       guard let attempt = Self.attempt(lookup, &untried) else { return false }
       flights[lookup] = Flight(untried: untried, requests: [])
       effects.append(.ask(attempt))
@@ -71,7 +91,7 @@ struct Forwarder {
     var answer = Answer(.serverFailure)
     switch outcome {
     case .answered(let given): if given.isConclusive { answer = given }
-    case .failed(let reason): probe(attempt.upstream, because: reason, at: now, into: &effects)
+    case .failed(let reason): probe(after: attempt, because: reason, at: now, into: &effects)
     }
     if !answer.isConclusive, let next = Self.attempt(attempt.lookup, &flight.untried) {
       flights[attempt.lookup] = flight
@@ -96,9 +116,13 @@ struct Forwarder {
   }
 
   private mutating func probe(
-    _ upstream: String, because reason: String, at now: Instant, into effects: inout [Effect]
+    after attempt: UpstreamAttempt, because reason: String, at now: Instant,
+    into effects: inout [Effect]
   ) {
-    guard let question = upstreams.noteSilence(of: upstream, at: now) else { return }
+    let (upstream, name) = (attempt.upstream, attempt.lookup.question.name)
+    guard let question = withUpstreams(for: name, { $0.noteSilence(of: upstream, at: now) }) else {
+      return
+    }
     let fields = [["upstream", upstream], ["reason", reason]]
     effects.append(
       .note(Note(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
