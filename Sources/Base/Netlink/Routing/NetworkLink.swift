@@ -107,6 +107,11 @@ public struct NetworkLink: Equatable, Sendable {
     NetlinkMessage(type: Request.newLink, header: header(index: index, setting: upFlag))
   }
 
+  public static func setMTU(_ mtu: UInt32, index: UInt32) -> NetlinkMessage {
+    NetlinkMessage(
+      type: Request.newLink, header: header(index: index), [.init(Field.mtu, number: mtu)])
+  }
+
   /// Deletes a device with its peer, addresses and routes; `Errno.noDevice` where there is none.
   public static func delete(named name: String) -> NetlinkMessage {
     NetlinkMessage(type: Request.deleteLink, header: header(), [.init(Field.name, text: name)])

@@ -54,7 +54,7 @@ public struct NetworkRoute: Hashable, Sendable {
   public static let localTable: UInt8 = 255
   private static let headerBytes = 12
   private static let onLinkFlag: UInt8 = 4
-  private static let mainTable: UInt8 = 254
+  public static let mainTable: UInt8 = 254
   private static let kernelOrigin: UInt8 = 2
   private static let staticOrigin: UInt8 = 4
 

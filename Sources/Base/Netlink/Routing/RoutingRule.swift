@@ -9,6 +9,7 @@ public struct RoutingRule: Hashable, Sendable {
 
   public enum Packets: Hashable, Sendable {
     case from(IPRange)
+    case toRange(IPRange)
     case to(IPEndpoint, IPProtocol)
   }
 
@@ -49,6 +50,9 @@ public struct RoutingRule: Hashable, Sendable {
       let transport = IPProtocol(rawValue: number)
     {
       packets = .to(IPEndpoint(address, port: port), transport)
+    } else if let address = try fields[type: Field.destination]?.address() {
+      guard header[1] <= address.family.addressBits else { throw .malformed }
+      packets = .toRange(IPRange(address, prefixLength: header[1]))
     } else {
       return nil
     }
@@ -68,7 +72,7 @@ public struct RoutingRule: Hashable, Sendable {
 
   private var family: IPFamily {
     switch packets {
-    case .from(let senders): senders.family
+    case .from(let range), .toRange(let range): range.family
     case .to(let endpoint, _): endpoint.address.family
     }
   }
@@ -80,6 +84,9 @@ public struct RoutingRule: Hashable, Sendable {
     case .from(let senders):
       prefixLengths = (0, senders.prefixLength)
       fields = [.init(Field.source, address: senders.first)]
+    case .toRange(let range):
+      prefixLengths = (range.prefixLength, 0)
+      fields = [.init(Field.destination, address: range.first)]
     case .to(let endpoint, let transport):
       prefixLengths = (family.addressBits, 0)
       fields = [

@@ -1,3 +1,4 @@
+import Base
 import Cryptography
 import EventLoop
 import ImageStore
@@ -80,9 +81,14 @@ final class PrerequisiteRunner {
     loop.offload(
       to: cleaners, { [work] in Result { () throws(HostFailure) in try work.network.repair() } },
       completion: { outcome in
-        guard case .failure(let failure) = outcome else { return }
-        logger.warn(
-          "failed to restore the nftables rules for pod networking", ["error": failure.message])
+        guard case .failure(let failure) = outcome else {
+          return ProcessProblems.set([], of: "pod network")
+        }
+        logger.warn("failed to repair the pod network", ["error": failure.message])
+        let fix =
+          "check 'ip rule', 'ip route' and the host's network manager; see 'keelson help "
+          + "host-networks'"
+        ProcessProblems.set([Problem(.podNetwork, failure.message, fix: fix)], of: "pod network")
       })
   }
 

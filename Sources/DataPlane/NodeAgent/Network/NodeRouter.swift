@@ -55,9 +55,24 @@ final class NodeRouter: Sendable {
     return addresses
   }
 
-  /// Takes over a pod that is connected already.
-  func adopt(_ link: PodLink, addresses: [IPAddress]) throws(HostFailure) {
+  /// Creates the link of a test pod that has a reserved address.
+  func connect(_ link: PodLink, to namespace: String, at address: IPAddress) throws(Errno) {
+    let pair = try VethPair(link, families: [address.family], mtu: podMTU(), namespace: namespace)
+    guard try pair.routeFirstFree(of: [address]) != nil else { throw .addressInUse }
+    try pair.configurePodEnd(addresses: [address])
+  }
+
+  /// Takes over a pod that is already connected. The overlay may have changed since then, and with
+  /// it the node's rules and the MTU.
+  func adopt(_ link: PodLink, addresses: [IPAddress], namespace: String) throws(HostFailure) {
+    for routing in routings where addresses.contains(where: routing.range.contains) {
+      // A running pod must not fail while the old rules exist.
+      try? prepareHost(for: routing)
+    }
     try restoreTables(for: addresses)
+    try trying(to: "change the MTU of \(link.name)") { () throws(Errno) in
+      try VethPair.setMTU(podMTU(), of: link, namespace: namespace)
+    }
     try HostPorts(link: link).open(to: addresses, settings)
     connected.with { $0[link.name] = (link, addresses) }
   }
@@ -68,12 +83,32 @@ final class NodeRouter: Sendable {
     for routing in pluginRoutings { try prepareHost(for: routing) }
   }
 
-  /// Restores the tables of the node and its pods, which a firewall's reload may have flushed.
+  /// Restores the tables that a firewall's reload has flushed, and the routes that a network
+  /// manager has deleted. Throws if a pod is still unreachable.
   func repair() throws(HostFailure) {
     if prepared.with({ !$0.isDisjoint(with: pluginRoutings) }) { try protectPluginPods() }
     try connected.with { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
       for pod in pods.values { try HostPorts(link: pod.link).open(to: pod.addresses, settings) }
+      let failures = pods.sorted { $0.key < $1.key }.flatMap { name, pod in
+        pod.addresses.compactMap { Self.restoreRoute(to: $0, link: name) }
+      }
+      if let first = failures.first { throw HostFailure(first) }
+    }
+  }
+
+  /// Returns the reason if the pod is unreachable.
+  private static func restoreRoute(to address: IPAddress, link name: String) -> String? {
+    let failure = "the pod with the address \(address) is unreachable: "
+    do throws(Errno) {
+      var kernel = try NetlinkSocket(.route)
+      guard let link = try kernel.link(named: name) else {
+        return failure + "its interface \(name) was deleted, so the pod must be recreated"
+      }
+      return try VethPair.restoreRoute(to: address, link: link)
+        ? nil : failure + "another route or routing rule takes precedence"
+    } catch {
+      return failure + "cannot restore its route: \(error)"
     }
   }
 
@@ -154,11 +189,14 @@ final class NodeRouter: Sendable {
 
   private func claimAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
   {
-    try prepared.with { _ throws(HostFailure) in
+    // The address of a pod whose route was deleted is not free.
+    let used = connected.with { Set($0.values.flatMap(\.addresses)) }
+    return try prepared.with { _ throws(HostFailure) in
       let lastPath = folder + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
       let last = try SmallFile.read(at: lastPath).flatMap { IPAddress($0.text) }
       let address = try trying(to: "add a route to the pod") { () throws(Errno) in
-        try pair.routeFirstFree(of: range.podAddresses(after: last))
+        try pair.routeFirstFree(
+          of: range.podAddresses(after: last).lazy.filter { !used.contains($0) })
       }
       guard let address else {
         throw HostFailure(

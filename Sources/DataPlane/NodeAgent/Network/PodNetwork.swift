@@ -35,7 +35,7 @@ public final class PodNetwork: Sendable {
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
-      if let known = try resume(folder, sandboxID: sandbox.id) {
+      if let known = try resume(folder, sandboxID: sandbox.id, namespace: namespace) {
         addresses = known
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
@@ -106,8 +106,8 @@ public final class PodNetwork: Sendable {
 
   /// Puts back the tables that somebody has removed. It may run beside any other call.
   func repair() throws(HostFailure) {
-    try router.repair()
     try bridgeFilter.repair()
+    try router.repair()
   }
 
   /// Removes the node's own tables and routes, by its records alone.
@@ -126,13 +126,16 @@ public final class PodNetwork: Sendable {
   }
 
   /// Finds the addresses of a pod that is connected already, and restores rules that it has lost.
-  private func resume(_ folder: PodSandbox, sandboxID: String) throws(HostFailure) -> [String]? {
+  private func resume(_ folder: PodSandbox, sandboxID: String, namespace: String)
+    throws(HostFailure) -> [String]?
+  {
     guard let attachment = try folder.attachment(), attachment.sandboxID == sandboxID,
       let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
     else { return nil }
     if attachment.chain == nil {
       try router.adopt(
-        PodLink(attachment), addresses: result.addresses.compactMap { IPAddress($0) })
+        PodLink(attachment), addresses: result.addresses.compactMap { IPAddress($0) },
+        namespace: namespace)
     } else {
       try router.protectPluginPods()
     }

@@ -48,6 +48,33 @@ struct VethPair {
     return nil
   }
 
+  /// Restores a missing route to a pod. A network manager that deletes the route also deletes the
+  /// pod's gateway address. Returns whether packets to the pod now use its link.
+  static func restoreRoute(to address: IPAddress, link: NetworkLink) throws(Errno) -> Bool {
+    var kernel = try NetlinkSocket(.route)
+    if link.isUp, kernel.route(to: address)?.linkIndex == link.index { return true }
+    let family = address.family
+    let gateway = NetworkLink.addAddress(
+      PodLink.gateway(family), prefixLength: family == .v4 ? 32 : 64, scope: .link,
+      index: link.index)
+    let route = NetworkRoute(to: IPRange(only: address), linkIndex: link.index)
+    for request in [NetworkLink.setUp(index: link.index), gateway, route.addition] {
+      try NetlinkSocket.change(request, unless: .exists)
+    }
+    return kernel.route(to: address)?.linkIndex == link.index
+  }
+
+  /// Changes the MTU of both ends, if the host's end has another one.
+  static func setMTU(_ mtu: UInt32, of link: PodLink, namespace: String) throws(Errno) {
+    var host = try NetlinkSocket(.route)
+    guard let outer = try host.link(named: link.name), outer.mtu != mtu else { return }
+    var pod = try NetlinkSocket.routes(in: namespace)
+    if let inner = try pod.link(named: link.podInterface) {
+      try pod.perform([NetworkLink.setMTU(mtu, index: inner.index)])
+    }
+    try host.perform([NetworkLink.setMTU(mtu, index: outer.index)])
+  }
+
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
     if addresses.first(of: .v6) != nil {
       try Namespaces.within(network: namespace) { () throws(Errno) in

@@ -116,6 +116,10 @@ final class ClusterRoutes {
       try kernel.perform([addition.entry.addition])
       return true
     } catch {
+      // The kernel was built without policy routing.
+      if addition.entry.isOptional, [.notSupported, .familyUnsupported].contains(error) {
+        return false
+      }
       let failure = "cannot add \(addition.entry): \(error)"
       guard let node = addition.node else { throw ProxyFailure(failure) }
       let isFar = error == .networkUnreachable || error == .hostUnreachable

@@ -64,6 +64,11 @@ public struct RoutePlan: Sendable {
     if nodes != nil { wantUnreachable(network.clusterRange) }
     wantServices(mode)
     if let nodes { wantPods(of: nodes) }
+    // A VPN's rule may send all packets to its own table, which has only a default route.
+    for range in network.serviceRanges + (nodes == nil ? [] : [network.clusterRange]) {
+      let priority = RoutingEntry.mainRulePriority
+      want(.rule(RoutingRule(.toRange(range), table: NetworkRoute.mainTable, priority: priority)))
+    }
     deletions = host.entries.filter { !wanted.contains($0) }
   }
 

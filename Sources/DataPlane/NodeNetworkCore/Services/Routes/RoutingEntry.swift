@@ -11,11 +11,21 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
   /// its rule. It is the letter k.
   static let mark: UInt8 = 107
 
+  /// The priority of the rules that send the cluster's own ranges to the main table.
+  static let mainRulePriority: UInt32 = 106
+
+  /// Whether the cluster also works without the entry, unless the host uses policy routing.
+  public var isOptional: Bool {
+    guard case .rule(let rule) = self, case .toRange = rule.packets else { return false }
+    return rule.table == NetworkRoute.mainTable && rule.priority == Self.mainRulePriority
+  }
+
   /// Picks ours from all that the kernel has, in the form in which a `RoutePlan` names them.
   public static func own(
     routes: [NetworkRoute], rules: [RoutingRule], neighbours: [Neighbour], tunnelIndex: UInt32?
   ) -> [RoutingEntry] {
     var entries = rules.filter { $0.table == mark && $0.priority == mark }.map(Self.rule)
+    entries += rules.map(Self.rule).filter(\.isOptional)
     for var route in routes where route.origin == mark {
       // The kernel has found the gateway's link by itself.
       if route.gateway?.isUnicast == true, !route.isOnLink { route.linkIndex = nil }
