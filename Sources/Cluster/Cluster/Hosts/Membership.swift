@@ -11,6 +11,9 @@ struct Membership: Hashable, Sendable {
   let hostNetwork: IPv4Range
   /// Nil unless the host is a node of a cluster with both families.
   var ipv6: IPv6Place?
+  /// The public address that a NAT gateway translates to the host's address.
+  /// The inner nil means that the user has removed it.
+  var externalAddress: IPv4Address??
   /// One control host at a time has this address; nil for a cluster without one.
   var apiAddress: IPv4Address?
   /// The API servers' certificates have these names and addresses too.
@@ -55,6 +58,7 @@ struct Membership: Hashable, Sendable {
     {
       ipv6 = IPv6Place(address: address, network: network)
     }
+    externalAddress = json["externalAddress"]?.string.map { IPv4Address($0) }
     take(api: json["api"])
   }
 
@@ -62,6 +66,7 @@ struct Membership: Hashable, Sendable {
     [
       "host": host.json, "hostNetwork": .string("\(hostNetwork)"), "api": api,
       "servers": servers.json, "ipv6": ipv6?.json ?? .null,
+      "externalAddress": externalAddress.map { .string($0?.description ?? "none") } ?? .null,
     ]
   }
 

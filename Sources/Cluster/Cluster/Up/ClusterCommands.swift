@@ -297,6 +297,9 @@ struct ClusterCommands {
       flags += ["--port", "0"]
     }
     flags += clientFlags(ofNode: node, at: site)
+    if let membership = plan.membership, let address = membership.externalAddress {
+      flags += ["--node-external-ip", address?.description ?? "none"]
+    }
     if !plan.network.enforcesPolicies { flags += ["--policy", "off"] }
     guard let network else { return flags }
     flags += ["--overlay", plan.network.overlay.rawValue]
@@ -330,6 +333,7 @@ struct ClusterCommands {
       "--metrics-address", "\(site.nameServer.health)",
     ]
     flags += site.nodes.flatMap { ["--agent-dir", folder.node($0)] }
+    flags += plan.network.stubDomains.flatMap { ["--stub-domain", $0] }
     if site.namespace != nil { flags += ["--upstream-netns", folder.hostNamespace] }
     return flags + usersAgentFlags("cluster-domain") + usersAgentFlags("resolv-conf")
   }

@@ -22,6 +22,8 @@ struct ClusterOptions {
   let hasOneAuthority: Bool?
   let hasStaticPods: Bool?
   let apiNames: [String]?
+  /// The inner nil removes the address.
+  let externalAddress: IPv4Address??
   /// The first flag that was given of those that one host of several cannot change.
   let flagOfWholeCluster: String?
 
@@ -51,6 +53,7 @@ struct ClusterOptions {
 
   /// Declares those that `init` has too.
   static func declareSettings(in flags: inout FlagSet) {
+    flags.declareExternalAddress()
     flags.declare(
       "tls-san", .repeated,
       help: "additional DNS name or IP address for the API server certificate, "
@@ -121,6 +124,7 @@ struct ClusterOptions {
     if hasOneAuthority == false, values.text("pki") != "separate" {
       throw BadFlag("--pki: expected \"separate\" or \"simple\"")
     }
+    externalAddress = try values.externalAddress()
     apiNames = values.isGiven("tls-san") ? values.list("tls-san") : nil
     if let wrong = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
       throw BadFlag("--tls-san: \"\(wrong)\" is not a valid hostname or IPv4 address")
@@ -179,6 +183,7 @@ struct ClusterOptions {
     if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
     if let apiNames { plan.membership?.apiNames = apiNames }
+    if let externalAddress { plan.membership?.externalAddress = .some(externalAddress) }
     plan.controllerFlags.merge(controllerFlags) { _, wished in wished }
     try certificates.apply(to: &plan.certificateTerms)
   }

@@ -19,9 +19,10 @@ struct ClusterPlanning {
       try checkWishes(against: earlier)
       try checkPorts(of: earlier)
     }
-    guard options.apiNames == nil || earlier?.membership != nil else {
+    guard options.apiNames == nil && options.externalAddress == nil || earlier?.membership != nil
+    else {
       throw CommandError(
-        "--tls-san requires a multi-host cluster (keelson init): "
+        "--\(options.apiNames == nil ? "external-address" : "tls-san") requires a multi-host cluster (keelson init): "
           + "a single-host cluster is not reachable from other hosts")
     }
     var plan = try earlier ?? newStorePlan()
@@ -93,7 +94,7 @@ struct ClusterPlanning {
       throw CommandError(
         "--\(flag) is a cluster-wide option and cannot be used on an individual host "
           + "of a multi-host cluster",
-        advice: "omit the flag")
+        advice: flag == "overlay" ? "run 'keelson settings set --overlay'" : "omit the flag")
     }
     let fixed = [
       ("pki", options.hasOneAuthority, plan.hasOneAuthority),

@@ -29,6 +29,8 @@ struct ClusterStart {
   var restarts = false
   /// Whether a service manager runs this start, with the host's complete environment.
   var isServiceStart = false
+  /// Whether this start is part of `keelson join`.
+  var isJoining = false
   /// Whether this start is part of `keelson restore`.
   var isRestoring = false
   /// The new address or roles of a host in a multi-host cluster.
@@ -59,21 +61,26 @@ struct ClusterStart {
       from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
     if plan.membership != nil || isServiceStart { folder.setUsed(true) }
+    try GracefulStop(plan: plan, directory: folder, loop: loop).cancel()
     let clockProblem = clockProblem(plan)
     var observed = try observe(plan)
     observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
-    for step in try planned(observed.steps) {
+    let steps = try planned(observed.steps)
+    func performAll(_ steps: [StartPlan.Step]) async throws {
       do {
-        try await perform(step, from: earlier, to: plan)
+        for step in steps { try await perform(step, from: earlier, to: plan) }
       } catch {
         throw clockProblem ?? error
       }
     }
+    try await performAll(steps.filter { $0 != .checkPodNetwork })
     try markStoreCreated(plan)
     if discardedLogPosition != nil, waits { try ClusterFiles(folder: folder).write() }
     // A supervisor that was being killed at the first check has exited by now.
     if try !ClusterProcesses(folder: folder).isSupervised() { try await startSupervisor(plan) }
     try lock.unlock()
+    // The host agent needs the lock to apply an overlay that changed while this host was off.
+    try await performAll(steps.filter { $0 == .checkPodNetwork })
     return try ClusterPlan.existing(in: folder)
   }
 
@@ -124,11 +131,24 @@ struct ClusterStart {
     case .updateNode:
       try await HostChangeRunner(start: self).updateNode(of: plan)
       try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
-    case .checkPodNetwork:
-      let check = PodNetworkCheck(plan: plan, directory: folder, loop: loop)
+    case .checkPodNetwork: try await checkPodNetwork(plan)
+    }
+  }
+
+  private func checkPodNetwork(_ plan: ClusterPlan) async throws {
+    func check(_ plan: ClusterPlan) async throws {
+      let check = PodNetworkCheck(
+        plan: plan, directory: folder, loop: loop, includesOtherHosts: isJoining)
       if let result = try await check.run(timeout: .seconds(20)) {
         steps.done("pod network", result)
       }
+    }
+    do {
+      try await check(plan)
+    } catch {
+      let current = try ClusterPlan.existing(in: folder)
+      guard current.network.overlay != plan.network.overlay else { throw error }
+      try await check(current)
     }
   }
 
@@ -316,7 +336,10 @@ struct ClusterStart {
   /// Ends the processes whose flags change with the user's settings. The supervisor
   /// starts them again, and pods go on meanwhile.
   private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
-    guard earlier.settings != plan.settings || earlier.members != plan.members else { return }
+    guard
+      earlier.settings != plan.settings || earlier.members != plan.members
+        || earlier.membership?.externalAddress != plan.membership?.externalAddress
+    else { return }
     let processes = try ClusterProcesses(folder: folder)
     let wanted = Set(try ClusterCommands(plan, folder: folder).table.rows)
     let outdated = try ClusterCommands(earlier, folder: folder).table.rows
@@ -344,9 +367,12 @@ struct ClusterStart {
     let environment = ProxyEnvironment(directory: folder)
     guard try environment.save(replacesAll: isServiceStart || !isRunning), isRunning, !restarts
     else { return }
-    let users = try (plan.nodes + [Membership.keeper]).compactMap { try processes.process($0) }
-    _ = try processes.end(users, grace: .seconds(5))
-    steps.done("HTTP proxy", "restarting the node agent with the changed proxy variables")
+    let usesOIDC = plan.apiServerFlags.contains { $0.hasPrefix(bytes: "--oidc-issuer-url=") }
+    let names =
+      plan.nodes + [Membership.keeper] + AddOnProcesses(plan: plan, folder: folder).names
+      + (usesOIDC ? plan.apiServers.map(\.name) : [])
+    _ = try processes.end(names.compactMap { try processes.process($0) }, grace: .seconds(5))
+    steps.done("HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
 
   func startSupervisor(_ plan: ClusterPlan) async throws {

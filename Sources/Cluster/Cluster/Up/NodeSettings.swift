@@ -31,7 +31,8 @@ struct NodeSettings: Hashable, Sendable {
   /// and taints describe one host, so they are not inherited.
   mutating func inheritAgentFlags(overriddenBy own: [String]) {
     func name(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
-    let excluded = own.map(name) + ["--node-labels", "--register-with-taints"]
+    let excluded =
+      own.map(name) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
     agentFlags = agentFlags.filter { !excluded.contains(name($0)) } + own
   }
 

@@ -37,7 +37,8 @@ struct ProcessReplacement {
   func betweenReplacements<Value>(
     patience: Duration, _ body: () async throws -> Value
   ) async throws -> Value {
-    let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
+    // The disk may be read-only.
+    let lock = try Files.open(folder.replacementLock, [.read, .create], mode: 0o600)
     let deadline = Machine.now() + patience
     while try !lock.tryLock(exclusive: false), Machine.now() < deadline {
       try await loop.sleep(for: .milliseconds(25))

@@ -36,6 +36,9 @@ struct NodeFlags {
     flags.declare(
       "register-with-taints", .repeated,
       help: "comma-separated KEY=VALUE:EFFECT taints to add when the Node object is created")
+    flags.declare(
+      "node-external-ip", .repeated,
+      help: "public IP address of a node behind 1:1 NAT; \"none\" removes it")
     let images = ImageCollectionPolicy()
     flags.declare(
       "image-gc-high-threshold", .integer, default: "\(images.highPercent)",
@@ -60,6 +63,7 @@ struct NodeFlags {
     configuration.resources = try resources()
     configuration.registration.labels = try labels()
     configuration.registration.taints = try taints()
+    configuration.registration.externalAddresses = try externalAddresses()
     configuration.imageCollection = try imageCollection()
     configuration.runtimeHandlers = try runtimeHandlers()
   }
@@ -100,6 +104,17 @@ struct NodeFlags {
   }
 
   /// The control plane rejects restricted labels too. This check gives the user an early error.
+  private func externalAddresses() throws(BadFlag) -> [IPAddress]? {
+    let texts = values.list("node-external-ip")
+    guard !texts.isEmpty else { return nil }
+    return try texts.filter { $0 != "none" }.map { text throws(BadFlag) in
+      guard let address = IPAddress(text), address.isUnicast else {
+        throw BadFlag("--node-external-ip: \"\(text)\" is not a unicast IP address")
+      }
+      return address
+    }
+  }
+
   private func labels() throws(BadFlag) -> [String: String] {
     var labels: [String: String] = [:]
     for (key, value) in try pairs("node-labels", example: "disk=ssd") {

@@ -1,10 +1,15 @@
+public import Base
 import JSON
 public import Objects
 
-/// The labels and taints that a Node object gets when it is created.
+/// The administrator's settings for a Node object. It gets the labels and taints only when it is
+/// created.
 public struct NodeRegistration: Hashable, Sendable {
   public var labels: [String: String] = [:]
   public var taints: [Taint] = []
+  /// The public addresses that a NAT gateway translates to those of the node. With nil, the Node
+  /// keeps the ones that someone else has set.
+  public var externalAddresses: [IPAddress]?
 
   public init() {}
 

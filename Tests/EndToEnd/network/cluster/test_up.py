@@ -91,8 +91,8 @@ class ThreeNodes(lab.Case):
         path = "/api/v1/events?fieldSelector=reason=DriftRepaired,involvedObject.name=n3"
         lab.until(lambda: self.cluster.call("GET", path)["items"], "the event")
 
-    def test_addresses_and_overlay_change_only_after_down(self):
-        for flag in ("--node-cidr=10.1.0.0/24", "--cluster-cidr=10.1.0.0/16", "--overlay=vxlan"):
+    def test_addresses_change_only_after_down(self):
+        for flag in ("--node-cidr=10.1.0.0/24", "--cluster-cidr=10.1.0.0/16"):
             self.assertIn("'keelson down' first", self.cluster.keelson("up", flag, check=False).stderr)
 
     def test_a_second_cluster_starts_without_and_leaves_the_first_alone(self):

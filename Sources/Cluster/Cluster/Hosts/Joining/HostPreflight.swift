@@ -48,10 +48,15 @@ struct HostPreflight {
       let own = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
       throw CommandError(
         "this host does not have the address \(address)",
-        advice: "set --address to one of: \(own.joined(separator: ", "))")
+        advice:
+          "set --address to one of: \(own.joined(separator: ", ")); for a public address behind NAT, "
+          + "use --external-address")
     }
     var membership = Membership(
       host: host, hostNetwork: IPv4Range(address, prefixLength: entry.prefixLength))
+    if let earlier = plan.membership, earlier.host.address == address {
+      membership.externalAddress = earlier.externalAddress
+    }
     guard plan.network.ipv6 != nil, host.roles.contains(.node) else { return membership }
     let lasting = try kernel.addresses(.v6).filter {
       $0.address.family == .v6 && $0.address.isUnicast && !$0.isFleeting
@@ -135,7 +140,7 @@ struct HostPreflight {
     if let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append(
         "there is a router between this host and \(peer): "
-          + "the cluster must be created with 'keelson init --overlay vxlan'")
+          + "run 'keelson settings set --overlay vxlan' on a control plane host")
     }
     return lacks
   }

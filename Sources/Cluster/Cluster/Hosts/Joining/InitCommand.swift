@@ -123,6 +123,7 @@ extension ClusterPlan {
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.apiAddress = try values.address("api-address")
     membership.apiNames = options.apiNames ?? []
+    membership.externalAddress = options.externalAddress
     plan.place(membership)
     try BalancerFlags.checkPool(of: plan)
     try plan.checkRoutingFamilies()

@@ -16,6 +16,7 @@ extension Command {
       "agent-flag", .repeated,
       help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
         + "the cluster's agent flag of the same name")
+    flags.declareExternalAddress()
     flags.declareFirewallRules(default: "is the control plane host's setting")
     return flags
   } run: { flags, arguments in
@@ -64,6 +65,7 @@ private struct Joining {
     }
     agentFlags = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
     _ = try (values.roles(), values.address("address"), values.addsFirewallRules())
+    _ = try values.externalAddress()
     self.values = values
     self.loop = loop
     self.token = token
@@ -106,7 +108,9 @@ private struct Joining {
     steps.done(
       "admitted", plan.nodes.isEmpty ? name : "\(name), pods \(plan.podRanges(ofNode: 0).commaList)"
     )
-    return try await start.run(holding: lock)
+    var joining = start
+    joining.isJoining = true
+    return try await joining.run(holding: lock)
   }
 
   private func admittedPlan(_ offer: JSONValue, _ response: JSONValue) throws -> ClusterPlan {
@@ -134,6 +138,7 @@ private struct Joining {
     plan.nodeSettings.inheritAgentFlags(overriddenBy: agentFlags)
     var membership = try HostPreflight.membership(of: host, in: plan)
     membership.take(api: offer["api"])
+    membership.externalAddress = try values.externalAddress()
     plan.place(membership)
     if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }
     return plan

@@ -11,6 +11,9 @@ enum SettingKey {
   /// These are followed by the name of a flag. The value has one line for each use of the flag.
   static let (agentFlag, apiServerFlag) = ("agent-flag.", "apiserver-flag.")
   static let (quota, proxyMode) = ("quota-backend-bytes", "proxy-mode")
+  static let (overlay, stubDomains) = ("overlay", "dns-stub-domain")
+  /// The settings whose flags accept their default, which is stored as an empty value.
+  static let withDefaultValue = [proxyMode, overlay, stubDomains]
   static let (registries, scheduler) = ("registries.yaml", "scheduler.yaml")
   /// The files in the cluster directory, with the role that needs each.
   static let files: [String: HostRoles] = [registries: .node, scheduler: .controlPlane]
@@ -42,6 +45,9 @@ extension ClusterPlan {
       .merging(SettingKey.values(ofFlags: apiServerFlags, prefix: SettingKey.apiServerFlag)) { $1 }
     values[SettingKey.quota] = storeQuotaBytes > 0 ? "\(storeQuotaBytes)" : nil
     values[SettingKey.proxyMode] = network.proxyMode?.rawValue
+    values[SettingKey.overlay] = network.overlay == .hostRoutes ? nil : network.overlay.rawValue
+    values[SettingKey.stubDomains] =
+      network.stubDomains.isEmpty ? nil : network.stubDomains.joined(separator: ",")
     return values
   }
 
@@ -57,11 +63,17 @@ extension ClusterPlan {
       replace(&apiServerFlags, prefix: SettingKey.apiServerFlag)
       if key == SettingKey.quota { storeQuotaBytes = Int64(value) ?? 0 }
       if key == SettingKey.proxyMode { network.proxyMode = ProxyMode(rawValue: value) }
+      if key == SettingKey.overlay { network.overlay = OverlayMode(rawValue: value) ?? .hostRoutes }
+      if key == SettingKey.stubDomains {
+        network.stubDomains = value.split(byte: ",").filter { !$0.isEmpty }.map(String.init)
+      }
     }
   }
 
   /// Throws if a component on this host would reject its flags.
   func checkSettings() throws {
+    try checkRoutingFamilies()
+    if let problem = routingProblems.first { throw problem }
     if roles.contains(.node) { _ = try ClusterOptions.agentFlags(nodeSettings.agentFlags) }
     if roles.contains(.controlPlane) { _ = try APIServerOptions.validated(apiServerFlags) }
   }

@@ -37,6 +37,10 @@ extension Command {
     )
     flags.declare("quota-backend-bytes", .integer, help: "storage quota of the store in bytes")
     flags.declare("proxy-mode", .text, help: "Service proxy mode: ipvs, nftables or auto")
+    flags.declare(
+      "overlay", .text,
+      help: "encapsulation of pod traffic between nodes: none, vxlan, ipip or wireguard")
+    flags.declareStubDomains()
     flags.declare("registries", .text, help: "file to use as registries.yaml on every node")
     flags.declare(
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
@@ -100,10 +104,18 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
   where changes[SettingKey.agentFlag + name] != nil {
     throw BadFlag("--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
   }
+  guard changes[SettingKey.agentFlag + "node-external-ip"] == nil else {
+    throw BadFlag("--agent-flag: use 'keelson up --external-address' on each host instead")
+  }
   if let quota = try ClusterOptions.quota(values) { changes[SettingKey.quota] = "\(quota)" }
   if values.isGiven("proxy-mode") {
     changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
   }
+  if values.isGiven("overlay") {
+    let overlay = try ProxyFlags(values: values).overlay()
+    changes[SettingKey.overlay] = overlay == .hostRoutes ? "" : overlay.rawValue
+  }
+  changes[SettingKey.stubDomains] = try values.stubDomains()?.joined(separator: ",")
   var files: [String: Bytes] = [:]
   for (flag, key) in [
     ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),
@@ -153,10 +165,11 @@ private struct SettingsSession {
     -> Int32
   {
     let local = try HostSettings(folder: folder).values(in: plan)
+    if let overlay = changes[SettingKey.overlay] { try await checkHosts(forOverlay: overlay) }
     try await store.updateSettings(keyIn: folder) { settings in
       for (key, value) in changes {
         guard
-          !value.isEmpty || key == SettingKey.proxyMode
+          !value.isEmpty || SettingKey.withDefaultValue.contains(key)
             || (settings.values[key] ?? local[key]) != nil
         else { throw BadFlag("the setting \"\(key)\" is not set; see 'keelson settings'") }
         settings.set(key, to: value, local: local[key])
@@ -172,6 +185,27 @@ private struct SettingsSession {
       return 0
     }
     return try show(try await awaitHosts())
+  }
+
+  /// A host that keeps the old overlay, or that has no route without one, would be cut off.
+  private func checkHosts(forOverlay overlay: String) async throws {
+    let health = try await ClusterObserver(plan: plan, directory: folder, loop: loop).health()
+    let nodes = health.snapshot.hosts.filter { $0.roles.contains(.node) }
+    guard !plan.nodeSettings.usesCNIPlugins else {
+      throw CommandError("cannot change the overlay of a cluster that uses CNI plugins")
+    }
+    // The releases that have test pods also know this setting.
+    if let old = nodes.first(where: { $0.report?.hasTestPods == false }) {
+      throw CommandError(
+        "cannot change the overlay: \(old.name) runs an earlier release, or is only starting",
+        advice: "upgrade that host, then run the command again")
+    }
+    let network = try plan.requireMembership().hostNetwork
+    if overlay.isEmpty, !plan.network.bgp.isEnabled,
+      let far = nodes.first(where: { IPv4Address($0.address).map(network.contains) == false })
+    {
+      throw CommandError("the cluster needs an overlay, because \(far.name) is in another subnet")
+    }
   }
 
   /// Returns when a host has failed, or when no running host is left to apply the settings.
@@ -211,6 +245,7 @@ private struct SettingsSession {
     }
     let rows = settings.values.filter { !$0.value.isEmpty }.sorted(by: <).map { key, value in
       guard SettingKey.files[key] == nil else { return [key, "sha256:" + value.prefix(12)] }
+      if key == SettingKey.stubDomains { return [key, value] }
       let lines = value.split(byte: "\n").map { String($0.split(atFirst: "=")?.after ?? $0) }
       return [key, lines.commaSeparated]
     }

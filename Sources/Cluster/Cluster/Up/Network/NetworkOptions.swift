@@ -12,6 +12,7 @@ struct NetworkOptions {
   let scheduler: IPVSScheduler?
   let enforcesPolicies: Bool?
   let addsFirewallRules: Bool?
+  let stubDomains: [String]?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -29,6 +30,7 @@ struct NetworkOptions {
     flags.declare(
       "policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
     flags.declareFirewallRules(default: "on")
+    flags.declareStubDomains()
   }
 
   init(_ values: FlagValues) throws(BadFlag) {
@@ -39,6 +41,7 @@ struct NetworkOptions {
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
     enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
     addsFirewallRules = try values.addsFirewallRules()
+    stubDomains = try values.stubDomains()
   }
 
   func apply(to plan: inout NetworkPlan) {
@@ -47,11 +50,26 @@ struct NetworkOptions {
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }
     if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
+    if let stubDomains { plan.stubDomains = stubDomains }
     if let addsFirewallRules { plan.addsFirewallRules = addsFirewallRules }
   }
 }
 
 extension FlagSet {
+  mutating func declareStubDomains() {
+    declare(
+      "dns-stub-domain", .repeated,
+      help: "DNS server that resolves the names in a domain for pods, as DOMAIN=ADDRESS[:PORT]; "
+        + "can be repeated; an empty value removes all")
+  }
+
+  mutating func declareExternalAddress() {
+    declare(
+      "external-address", .text,
+      help: "public IPv4 address of a host behind 1:1 NAT, for its Node and its API server "
+        + "certificate; \"none\" removes it")
+  }
+
   mutating func declareFirewallRules(default value: String) {
     declare(
       "firewall-rules", .text,
@@ -61,6 +79,24 @@ extension FlagSet {
 }
 
 extension FlagValues {
+  /// The values of `--dns-stub-domain`, or nil if the flag is not given.
+  func stubDomains() throws(BadFlag) -> [String]? {
+    guard isGiven("dns-stub-domain") else { return nil }
+    let texts = list("dns-stub-domain").filter { !$0.isEmpty }
+    return try StubDomain.all(texts, flag: "dns-stub-domain").map(\.description)
+  }
+
+  /// The value of `--external-address`, or nil if the flag is not given.
+  func externalAddress() throws(BadFlag) -> IPv4Address?? {
+    guard isGiven("external-address") else { return nil }
+    if text("external-address") == "none" { return .some(nil) }
+    guard let address = IPv4Address(text("external-address")), IPAddress.v4(address).isUnicast
+    else {
+      throw BadFlag("--external-address: expected a unicast IPv4 address, or \"none\"")
+    }
+    return address
+  }
+
   /// The value of `--firewall-rules`, or nil if the flag is not given.
   func addsFirewallRules() throws(BadFlag) -> Bool? {
     isGiven("firewall-rules") ? try isOn("firewall-rules") : nil

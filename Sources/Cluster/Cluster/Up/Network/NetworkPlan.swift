@@ -21,6 +21,8 @@ struct NetworkPlan: Hashable, Sendable {
   var enforcesPolicies = true
   /// Whether Keelson adds rules for the cluster's traffic to this host's firewall.
   var addsFirewallRules = true
+  /// The values of the DNS servers' flag `--stub-domain`.
+  var stubDomains: [String] = []
 
   /// Leaves room for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 25
@@ -55,6 +57,7 @@ struct NetworkPlan: Hashable, Sendable {
     self.scheduler = scheduler
     enforcesPolicies = json["policy"] != false
     addsFirewallRules = json["firewallRules"] != false
+    stubDomains = (json["stubDomains"]?.array ?? []).compactMap(\.string)
   }
 
   var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
@@ -67,7 +70,7 @@ struct NetworkPlan: Hashable, Sendable {
       "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
       "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
       "policy": .bool(enforcesPolicies), "firewallRules": .bool(addsFirewallRules),
-      "bgp": bgpJSON,
+      "bgp": bgpJSON, "stubDomains": .array(stubDomains.map(JSONValue.string)),
     ]
   }
 

@@ -69,7 +69,6 @@ struct NetworkPlanning {
       ("--dual-stack", plan.serviceRanges != earlier.serviceRanges),
       ("--node-cidr", plan.nodeRanges != earlier.nodeRanges),
       ("--cluster-cidr", plan.clusterRanges != earlier.clusterRanges),
-      ("--overlay", plan.network.overlay != earlier.network.overlay),
     ]
     for (flag, isChanged) in changes where isChanged {
       throw CommandError(
