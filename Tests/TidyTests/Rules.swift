@@ -280,7 +280,7 @@ enum Rules {
   /// Path prefixes of the fixtures whose readers list a directory or compute the file names.
   static let enumeratedFixtures = [
     "Fixtures/kubectl/", "Fixtures/kvstore/etcd-3.4.23-", "Fixtures/member/frame-1-",
-    "Fixtures/package/debian/", "Fixtures/package/systemd/", "Fixtures/workloads/recordings/",
+    "Fixtures/package/debian/", "Fixtures/package/network/", "Fixtures/workloads/recordings/",
   ]
 
   /// Data files that `mentions` names neither in full nor as a string without the extension.

@@ -21,8 +21,10 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "containers"), str(HERE.parent / "network")]
 import bootstrap
+import debian13
 import isolation
 import lab
+import postgresql
 import second_kernel
 import supplies
 
@@ -33,10 +35,25 @@ UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache", "var/lib/kubelet")
 ROOT = None  # The folder of debootstrap, which is not to be changed.
 
 
-def built(pattern):
-    found = list(BUILD["TARGET"].glob(pattern))
-    assert found, f"{BUILD['TARGET']}/{pattern} is missing: run Fixtures/package/build"
+def built(pattern, architecture="amd64"):
+    found = list(BUILD["TARGET"].glob(pattern.replace("*", f"*{architecture}")))
+    assert found, f"{BUILD['TARGET']}/{pattern} is missing: run Fixtures/package/build {architecture}"
     return found[0]
+
+
+def add_example(root):
+    """Adds the README's example as /trial/example.sh, with kubectl and the images that it needs."""
+    trial = root / "trial"
+    shutil.copy(supplies.kubectl(max(supplies.KUBECTL_WHEELS)), root / "usr/local/bin/kubectl")
+    shutil.copytree(f"{supplies.images()}/registry", trial / "registry")
+    (trial / "registry.yaml").write_text(
+        "{version: '0.1', storage: {filesystem: {rootdirectory: /trial/registry}}, http: {addr: '127.0.0.1:5000'}}")
+    example = re.search(r"## Run an application.*?```sh\n(.*?)^keelson down",
+                        (HERE.parents[2] / "README.md").read_text(), re.M | re.S)[1]
+    example = re.sub(r"^```\n.*?^```sh\n", "", example, flags=re.M | re.S)
+    (trial / "example.sh").write_text(re.sub(
+        r"^(.*?) +# prints: (.*)$", lambda line: "await " + shlex.quote(f"{line[1]} | grep '{line[2]}'"),
+        example, flags=re.M))
 
 
 class WithoutSystemd(unittest.TestCase):
@@ -155,18 +172,8 @@ class BesideFirewalls(InGuest):
         return FIREWALLS_ROOT
 
     def check(self, firewall):
-        trial = self.root / "trial"
-        shutil.copy(HERE / "beside-firewall", trial)
-        shutil.copy(supplies.kubectl(max(supplies.KUBECTL_WHEELS)), self.root / "usr/local/bin/kubectl")
-        shutil.copytree(f"{supplies.images()}/registry", trial / "registry")
-        (trial / "registry.yaml").write_text(
-            "{version: '0.1', storage: {filesystem: {rootdirectory: /trial/registry}}, http: {addr: '127.0.0.1:5000'}}")
-        example = re.search(r"## Run an application.*?```sh\n(.*?)^keelson down",
-                            (HERE.parents[2] / "README.md").read_text(), re.M | re.S)[1]
-        example = re.sub(r"^```\n.*?^```sh\n", "", example, flags=re.M | re.S)
-        (trial / "example.sh").write_text(re.sub(
-            r"^(.*?) +# prints: (.*)$", lambda line: "await " + shlex.quote(f"{line[1]} | grep '{line[2]}'"),
-            example, flags=re.M))
+        shutil.copy(HERE / "beside-firewall", self.root / "trial")
+        add_example(self.root)
         self.assertEqual(second_kernel.run(
             ["/trial/beside-firewall", firewall], booted_root=self.root, own_time=True, apparmor=True), 0)
 
@@ -180,10 +187,54 @@ class BesideFirewalls(InGuest):
         self.check("firewalld")
 
 
+class OnDebian13(InGuest):
+    def original(self):
+        return f"{debian13.amd64_root()}/root"
+
+    def test_postgresql_needs_no_recovery_after_a_reboot_beside_firewalld(self):
+        lab.SCRATCH = self.enterContext(tempfile.TemporaryDirectory())
+        add_example(self.root)
+        for name in "across-reboot", "postgres.yaml":
+            shutil.copy(HERE / name, self.root / "trial")
+        (self.root / "trial/postgres.tar").write_bytes(postgresql.image("pg_ctl"))
+        (self.root / "etc/systemd/system/trial.service").write_text(
+            "[Unit]\nSuccessAction=poweroff\nFailureAction=poweroff\n[Service]\nExecStart=/trial/across-reboot\n"
+            "StandardOutput=file:/dev/ttyS0\nStandardError=inherit\n[Install]\nWantedBy=multi-user.target\n")
+        lab.run("chroot", str(self.root), "systemctl", "enable", "trial")
+        lab.run("chroot", str(self.root), "systemctl", "mask", "serial-getty@ttyS0", "docker-registry")
+        self.assertIn("s: passed", debian13.boot("amd64", self.root, Path(debian13.amd64_root(), "kernel"))[-5000:])
+
+
+class OnARM64(unittest.TestCase):
+    def test_the_demo_runs_and_a_store_from_x86_opens(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")), "root")
+        lab.run("cp", "-a", f"{debian13.arm64_root()}/root", str(root))
+        for name in "trial", "usr/local":
+            (root / name).mkdir(exist_ok=True)
+        lab.run("sha256sum", "--check", "SHA256SUMS", cwd=BUILD["TARGET"])
+        lab.run("sh", "-c", 'dpkg-deb --fsys-tarfile "$0" | tar -C "$1" -x ./usr', str(built("*.deb", "arm64")), str(root))
+        lab.run("tar", "-C", str(root / "usr/local"), "-xf", str(built("*.tar.gz", "arm64")))
+        shutil.copy(HERE / "on-arm64", root / "usr/sbin/init")
+        store = [lab.KEELSON, "store", "--endpoints=http://127.0.0.1:2379"]
+        with subprocess.Popen([lab.KEELSON, "store", "serve", f"--data-dir={root}/trial/store"], stderr=subprocess.DEVNULL) as member:
+            try:
+                lab.until(lambda: lab.run(*store, "put", "key", "written on x86-64", check=False).returncode == 0, "the store")
+                for number in range(20):
+                    lab.run(*store, "put", f"large-{number}", input=str(number) * 200_000)
+                hashes = lab.run(*store, "endpoint", "hashkv", "--write-out=json").stdout
+            finally:
+                member.terminate()
+        (root / "trial/hash").write_text(re.search(r'"hash":\d+', hashes)[0])
+        self.assertIn("the trial has passed", debian13.boot("arm64", root, Path(debian13.arm64_root(), "kernel"))[-5000:])
+
+
 if __name__ == "__main__":
     second_kernel.kernel()
     supplies.images()
     supplies.kubectl(max(supplies.KUBECTL_WHEELS))
+    supplies.postgresql()
+    debian13.amd64_root()
+    debian13.arm64_root()
     ROOT = bootstrap.root()
     FIREWALLS_ROOT = bootstrap.firewall_root()
     sys.exit(isolation.run(lambda: int(not unittest.main(exit=False, verbosity=2).result.wasSuccessful())))

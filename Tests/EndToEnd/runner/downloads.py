@@ -13,6 +13,7 @@ sys.path += [f"{PROJECT}/Tests/EndToEnd/{name}" for name in ("containers", "comp
 
 import bootstrap
 import corpus
+import debian13
 import history_lab
 import pypi
 import second_kernel
@@ -67,9 +68,12 @@ def for_ci() -> None:
 
 def for_whole() -> None:
     for_ci()
-    install("debootstrap", "docker-compose", "dpkg-dev", "golang-etcd-server-dev", "golang-go", "man-db")
+    install("debootstrap", "docker-compose", "dpkg-dev", "golang-etcd-server-dev", "golang-go", "kmod", "man-db",
+            "qemu-system-arm")
     supplies.unpacked("apparmor")
     for download in bootstrap.root, bootstrap.host_root, bootstrap.firewall_root, corpus.folder:
+        download()
+    for download in debian13.amd64_root, debian13.arm64_root:
         download()
     conda("kubernetes", "kubernetes-server=1.34", "etcd")
     # Debian's Prometheus has no Kubernetes service discovery.
