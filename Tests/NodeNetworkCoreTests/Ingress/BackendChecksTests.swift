@@ -1,4 +1,5 @@
 import Base
+import Objects
 import NetworkModel
 import NodeNetworkCore
 import Testing

@@ -1,4 +1,5 @@
 public import Base
+import Objects
 public import EventLoop
 public import Linux
 import NetworkModel
@@ -68,7 +69,7 @@ public final class IngressServer {
     passwords.close()
     watcher?.cancel()
     checks?.cancel()
-    backendTest?.cancel()
+    if let backendTest { loop.cancel(backendTest) }
   }
 
   /// Checks the certificates and the backends, and replaces a haproxy that no longer responds.
@@ -92,7 +93,7 @@ public final class IngressServer {
     let targets = backends.targets(
       statistics: statistics, endpoints: records.isEmpty ? [:] : driver.endpoints)
     let attempts = targets.mapValues { $0.map(ConnectionAttempt.init) }
-    backendTest?.cancel()
+    if let backendTest { loop.cancel(backendTest) }
     backendTest = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
       guard let self else { return }
       backends.record(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })

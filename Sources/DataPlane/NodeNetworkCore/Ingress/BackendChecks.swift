@@ -1,4 +1,5 @@
 public import Base
+public import Objects
 public import NetworkModel
 
 /// Decides which of haproxy's backends are tested, and which are unreachable.

@@ -1,4 +1,5 @@
 public import Base
+public import Objects
 public import EtcdAPI
 public import NetworkModel
 
