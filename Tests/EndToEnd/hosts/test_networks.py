@@ -48,7 +48,7 @@ class Networks(StatusCase):
         self.assertEqual([found["id"] for found in self.status(first)["findings"]], ["HostStopped"])
         first.run("keelson settings unset overlay")
         second.run("keelson up")
-        lab.until(lambda: self.fetch(first, "a", pods["b"]) == "100000", second.logs)
+        lab.until(lambda: self.fetch(first, "a", "b") == "100000", second.logs)
         self.assertNotIn("keelson-vxlan", second.run("ip link"))
 
     def test_up_changes_the_overlay_of_a_running_single_host_cluster(self):
