@@ -59,7 +59,8 @@ def arm64_root() -> str:
     def fill(directory: str) -> None:
         root = Path(directory, "root")
         extract(root, "arm64", "install", "--download-only", "--no-install-recommends", "-y", "base-files", "dash", "coreutils",
-                "util-linux", "mount", "kmod", "libssl3t64", "libstdc++6", *(bootstrap.PACKAGE / "depends").read_text().split())
+                "bash", "libc-bin", "util-linux", "mount", "kmod",
+                "libssl3t64", "libstdc++6", *(bootstrap.PACKAGE / "depends").read_text().split())
         Path(directory, "kernel").symlink_to("root")
     return supplies.cached("debian13-arm64", fill)
 
