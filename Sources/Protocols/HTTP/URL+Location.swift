@@ -10,22 +10,17 @@ extension URL {
       return try URL("\(scheme)://\(authority)\(path)\(location)")
     }
     let relative = location.prefix { !"?#".contains($0) }
-    var segments = Array(path.components.dropFirst().dropLast())
-    for segment in relative.components {
+    let added = relative.split(byte: "/", omittingEmptySubsequences: false)
+    var segments = path.split(byte: "/", omittingEmptySubsequences: false).dropFirst().dropLast()
+    for segment in added {
       if segment == ".." {
         _ = segments.popLast()
       } else if segment != "." {
         segments.append(segment)
       }
     }
-    if [".", ".."].contains(relative.components.last) { segments.append("") }
+    if [".", ".."].contains(added.last) { segments.append("") }
     let target = segments.joined(separator: "/") + location[relative.endIndex...]
     return try URL("\(scheme)://\(authority)/\(target)")
-  }
-}
-
-extension StringProtocol {
-  fileprivate var components: [SubSequence] {
-    split(separator: "/", omittingEmptySubsequences: false)
   }
 }
