@@ -9,23 +9,26 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import lab
 import shop
-from machines import OWN_ADDRESS
+from machines import OWN_ADDRESS, Machine
 
 NAME = "service.test"
 URL = f"https://{NAME}"
 
 
-def decoded(text):
+def decoded(text: str) -> bytes:
     return base64.urlsafe_b64decode(text + "==")
 
 
 class Handler(BaseHTTPRequestHandler):
-    def do_GET(self):
+    server: "Services"
+
+    def do_GET(self) -> None:
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append((self.path, time.monotonic()))
         # AWS WAF's common rules reject a request without this header.
@@ -36,7 +39,7 @@ class Handler(BaseHTTPRequestHandler):
 
     do_POST = do_GET
 
-    def respond(self, status, body=None, headers=None):
+    def respond(self, status: int, body: bytes | dict | None = None, headers: dict | None = None) -> None:
         data = body if isinstance(body, bytes) else json.dumps(body or {}).encode()
         self.send_response(status)
         for name, value in {"Replay-Nonce": "a", "Content-Length": len(data), **(headers or {})}.items():
@@ -44,25 +47,28 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    def log_message(self, *_):
+    def log_message(self, *_: object) -> None:
         pass
 
 
 class Services(ThreadingHTTPServer):
     """`failures` has the responses that precede the normal ones, by path."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         super().__init__(("127.0.0.1", 443), Handler)
-        self.requests, self.failures, self.orders, self.validates = [], {}, [], True
+        self.requests: list[tuple[str, float]] = []
+        self.failures: dict[str, list[tuple]] = {}
+        self.orders: list[dict] = []
+        self.validates = True
         self.authority, self.key = shop.certificate(NAME)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(self.authority, self.key)
         self.socket = tls.wrap_socket(self.socket, server_side=True)
 
-    def times(self, path):
+    def times(self, path: str) -> list[float]:
         return [time for each, time in self.requests if each == path]
 
-    def result(self, request):
+    def result(self, request: Handler) -> tuple:
         # Some providers build their URLs from this header.
         base = f"https://{request.headers['Host']}"
         order = self.orders[-1] if self.orders else {}
@@ -88,13 +94,13 @@ class Services(ThreadingHTTPServer):
             "/certificate": (200, order.get("chain")),
         }.get(request.path, (200,))
 
-    def sign(self, request):
+    def sign(self, request: bytes) -> bytes:
         return subprocess.run(["openssl", "x509", "-req", "-inform", "DER", "-copy_extensions", "copy", "-days", "90",
                                "-CA", self.authority, "-CAkey", self.key], input=request, capture_output=True, check=True).stdout
 
 
 @contextlib.contextmanager
-def serving(host):
+def serving(host: Machine) -> Iterator[Services]:
     """Yields the services, and gives the machine the proxy's address and their CA certificate."""
     with socket.create_server((OWN_ADDRESS, 0)) as probe:
         port = probe.getsockname()[1]

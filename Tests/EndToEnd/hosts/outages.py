@@ -1,6 +1,7 @@
 """Ways to break one host. Each fault is a context manager that repairs the host at its end."""
 
 import contextlib
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 import shop
@@ -22,47 +23,50 @@ class Scene:
     certificate: tuple
 
     @property
-    def link(self):
+    def link(self) -> str:
         return self.host.run(f"ip -o route get {self.pod}").split()[2]
 
 
-def subnet(address):
+Fault = Callable[[Scene], contextlib.AbstractContextManager]
+
+
+def subnet(address: str) -> str:
     return address.rsplit(".", 1)[0] + ".0/24"
 
 
-def shell(inject, repair="true"):
+def shell(inject: str, repair: str = "true") -> Fault:
     """The commands are formatted with the scene, when the fault is injected."""
-    def fault(scene):
+    def fault(scene: Scene) -> contextlib.AbstractContextManager:
         names = {"pod": scene.pod, "link": scene.link, "own": subnet(scene.pod), "other": subnet(scene.remote),
                  "address": scene.host.address, "node": scene.host.name}
         return commands(scene.host, inject.format(**names), repair.format(**names))
     return fault
 
 
-def rule(hook, statement, priority=0):
+def rule(hook: str, statement: str, priority: int = 0) -> Fault:
     return shell(f"nft 'table ip cut {{{{ chain c {{{{ type filter hook {hook} priority {priority}; {statement}; }}}}; }}}}'",
                  "nft delete table ip cut")
 
 
-def route(text, kind="route"):
+def route(text: str, kind: str = "route") -> Fault:
     return shell(f"ip {kind} add {text}", f"ip {kind} del {text}")
 
 
-def process(name, how):
+def process(name: str, how: str) -> Fault:
     @contextlib.contextmanager
-    def killed(host, target):
+    def killed(host: Machine, target: str) -> Iterator[None]:
         signal(host, target, "KILL")
         yield
 
-    def fault(scene):
+    def fault(scene: Scene) -> contextlib.AbstractContextManager:
         target = name.format(node=scene.host.name)
         return hung((scene.host, target)) if how == "hung" else {"failing": failing, "killed": killed}[how](scene.host, target)
     return fault
 
 
-def served(days, age_days, swaps_key=False):
+def served(days: int, age_days: int, swaps_key: bool = False) -> Fault:
     @contextlib.contextmanager
-    def fault(scene):
+    def fault(scene: Scene) -> Iterator[None]:
         chain, key = shop.certificate("shop.test", days, age_days)
         shop.store_certificate(scene.control, chain, scene.certificate[1] if swaps_key else key)
         try:
@@ -72,18 +76,18 @@ def served(days, age_days, swaps_key=False):
     return fault
 
 
-def hidden(path):
+def hidden(path: str) -> Fault:
     return shell(f"mv {DIRECTORY}/{path} /tmp/hidden", f"mv /tmp/hidden {DIRECTORY}/{path}")
 
 
-def taken_port(port):
+def taken_port(port: int) -> Fault:
     # The proxy restarts haproxy at once, so it is paused until the port is taken.
     proxy = f"$(cut -d' ' -f1 {DIRECTORY}/run/{{node}}-proxy.pid)"
     return shell(f"kill -STOP {proxy}; kill -KILL {HAPROXY}; until busybox httpd -p {port} -h /run; do sleep 0.1; done"
                  f"; kill -CONT {proxy}", "kill $(pidof busybox)")
 
 
-def full_disk(options):
+def full_disk(options: str) -> Fault:
     """Hides the node's directory behind a small file system."""
     return shell(f"mount -t tmpfs -o {options} small {DIRECTORY}/nodes/{{node}}; cat /dev/zero > {DIRECTORY}/nodes/{{node}}/a"
                  f" || true; touch {DIRECTORY}/nodes/{{node}}/b || true", f"umount --lazy {DIRECTORY}/nodes/{{node}}")
