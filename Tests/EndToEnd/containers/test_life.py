@@ -72,11 +72,19 @@ class Life(lab.Case):
     def test_a_container_that_fails_at_once_backs_off_and_is_never_ready(self):
         created = self.create(lab.pod("loop", "/bin/false; exit 3"))
         self.wait("loop", lab.waiting("CrashLoopBackOff"))
+        self.assertEqual(self.readiness_history(created), {False})
+
+    def test_a_container_that_waits_for_a_busy_child_and_then_fails_is_never_ready(self):
+        created = self.create(lab.pod("parent", "(sleep 0.3 & timer=$!; while [ -d /proc/$timer ]; do :; done); exit 3",
+                                      restartPolicy="Never"))
+        self.wait("parent", lambda pod: pod["status"]["phase"] == "Failed")
+        self.assertEqual(self.readiness_history(created), {False})
+
+    def readiness_history(self, pod):
         _, history = self.cluster.ask(
-            "GET", f"{self.path('pods')}?watch=1&timeoutSeconds=1&fieldSelector=metadata.name=loop"
-                   f"&resourceVersion={created['metadata']['resourceVersion']}")
-        self.assertEqual({lab.ready(json.loads(line)["object"]) for line in history.splitlines()},
-                         {False})
+            "GET", f"{self.path('pods')}?watch=1&timeoutSeconds=1&fieldSelector=metadata.name={pod['metadata']['name']}"
+                   f"&resourceVersion={pod['metadata']['resourceVersion']}")
+        return {lab.ready(json.loads(line)["object"]) for line in history.splitlines()}
 
     def test_a_refresh_of_volumes_makes_no_folder_where_a_file_of_the_host_has_gone(self):
         _, volumes, mounts = self.diary()

@@ -1,11 +1,12 @@
+import Base
 import Linux
 import NodeAgentCore
 
 extension ProcessSight {
-  /// A container with more threads is not looked through: that would hold the agent up.
+  /// The largest container whose threads are all checked. More would delay the agent.
   private static let threadsMax = 128
 
-  /// Looks at a process in /proc. With its container's `group`, it can be found `resting`.
+  /// Reads the state of a process from /proc. With `group`, all threads of its container count.
   init(of process: ProcessIdentity, boot: String, group: Cgroup? = nil) {
     // An unreadable process is left unchanged until the next check.
     self = (try? Self.read(process, boot: boot, group: group)) ?? .held
@@ -23,10 +24,15 @@ extension ProcessSight {
     guard let group else { return .waiting }
     let threads = group.threads
     guard (1...threadsMax).contains(threads.count) else { return .waiting }
-    for thread in threads where try ProcessStatus.read(pid: thread)?.state != "S" {
-      return .waiting
+    for thread in threads {
+      // On an overloaded host, a shell can wait long for a child that is about to fail.
+      guard try ProcessStatus.read(pid: thread)?.state == "S" else { return .busy }
     }
+    // An exiting child leaves the cgroup before its parent wakes up.
+    let children = try? Files.read("/proc/\(status.pid)/task/\(status.pid)/children").text
+    let hasOthers = (children ?? "").split(byte: " ").contains { !threads.contains(Int32($0) ?? 0) }
     // One of them may have started a child, and gone to sleep, after the list was read.
-    return group.threads == threads ? .resting : .waiting
+    guard group.threads == threads else { return .busy }
+    return hasOthers ? .waiting : .resting
   }
 }

@@ -58,7 +58,7 @@ public enum CallOutcome: Hashable, Sendable {
 public enum ProcessSight: Hashable, Sendable {
   /// It waits at its gate and has not begun with its program.
   case held
-  /// It computes, or would like to.
+  /// It, or another thread of its container, is runnable or waits for a disk.
   case busy
   /// It waits for something: time, a peer, a child.
   case waiting
