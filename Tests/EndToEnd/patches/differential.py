@@ -47,6 +47,17 @@ def outcome(code: int, text: str) -> dict[str, Any]:
     return {"code": code, "object": body}
 
 
+def update(ask: Client, path: str, query: str, body: dict[str, Any]) -> tuple[int, str]:
+    """Retries after a concurrent write, because an API server sets the status of some kinds itself."""
+    def current_version() -> str:
+        return str(json.loads(ask("GET", path, None, "")[1])["metadata"]["resourceVersion"])
+    while True:
+        version = current_version()
+        code, text = ask("PUT", path + query, body | {"metadata": body["metadata"] | {"resourceVersion": version}}, "application/json")
+        if code != 409 or current_version() == version:
+            return code, text
+
+
 def run_sequence(ask: Client, kind: str, seed: int) -> list[Step]:
     rng = random.Random(f"{kind} {seed}")
     document = sequences.sample(kind, seed)
@@ -54,14 +65,15 @@ def run_sequence(ask: Client, kind: str, seed: int) -> list[Step]:
     path = f"{collection}/{document['metadata']['name']}"
     steps: list[Step] = []
     for _ in range(8):
-        code, text = ask("GET", path, None, "")
+        code, _ = ask("GET", path, None, "")
         method = rng.choice(METHODS if code == 200 else ["create", "create", "apply"])
         new, operation = sequences.changed(document, kind, rng)
         verb, body, content_type = sequences.write(method, document, new, operation)
-        if method == "update":
-            body = body | {"metadata": body["metadata"] | {"resourceVersion": json.loads(text)["metadata"]["resourceVersion"]}}
         query = f"?fieldManager={rng.choice('ab')}" + "&force=true" * (method == "apply" and rng.random() < 0.7)
-        result = outcome(*ask(verb, (collection if verb == "POST" else path) + query, body, f"application/{content_type}"))
+        if method == "update":
+            result = outcome(*update(ask, path, query, body))
+        else:
+            result = outcome(*ask(verb, (collection if verb == "POST" else path) + query, body, f"application/{content_type}"))
         steps.append({"request": f"{method} {json.dumps(operation)}"} | result)
         if result["code"] < 300:
             document = new
@@ -92,6 +104,7 @@ def difference(kind: str, expected: Step, actual: Step) -> list[str]:
 
 def report(expected: dict[str, list[list[Step]]], actual: dict[str, list[list[Step]]], seeds: range) -> int:
     counts: Counter[str] = Counter()
+    unexplained: list[str] = []
     for kind, runs in expected.items():
         for seed, theirs, ours in zip(seeds, runs, actual[kind], strict=True):
             for index, pair in enumerate(zip(theirs, ours, strict=True)):
@@ -100,11 +113,13 @@ def report(expected: dict[str, list[list[Step]]], actual: dict[str, list[list[St
                     reason = write_differences.reason("\n".join([kind.split("/")[-1], *accepted, pair[0]["request"], *lines]))
                     counts[reason or "UNEXPLAINED"] += 1
                     if not reason:
-                        print(f"{kind}, seed {seed}: {pair[0]['request']}", *lines, sep="\n", end="\n\n")
+                        unexplained += ["", f"{kind}, seed {seed}: {pair[0]['request']}", *lines]
                     # The servers now have different objects.
                     break
                 counts[f"equal responses with status {pair[0]['code']}"] += 1
     print(f"{len(expected)} kinds, {len(seeds)} sequences each", *(f"{n:6} {text}" for text, n in sorted(counts.items())), sep="\n")
+    # The runner shows only the end of a failed test's output.
+    print(*unexplained, sep="\n")
     return 1 if counts["UNEXPLAINED"] or not counts else 0
 
 
