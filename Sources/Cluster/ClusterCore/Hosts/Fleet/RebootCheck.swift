@@ -25,7 +25,7 @@ public struct RebootCheck {
     }.map { $0["message"]?.string ?? "unknown problem" }
   }
 
-  /// What a healthy cluster loses while the host is down, or nil if it loses nothing.
+  /// Returns the service that a healthy cluster loses while the host is down, if any.
   public func downtime(without host: Host) -> String? {
     let others = (status["hosts"]?.array ?? []).filter { $0["name"]?.string != host.name }
       .compactMap { $0["roles"]?.string.flatMap { HostRoles($0) } }
