@@ -116,6 +116,7 @@ class Life(lab.Case):
                         "--agent-flag", f"cni-bin-dir={cni}")
         self.create(lab.pod("held"))
         self.assertEqual(self.wait("held")["status"]["podIP"], "10.91.0.2")
+        self.assertIn("INFO PodNetworkNotTested", self.cluster.keelson("status", check=False).stdout)
 
     def purge_needs_no_agent_and_no_supervisor(self):
         folder = self.cluster.folder

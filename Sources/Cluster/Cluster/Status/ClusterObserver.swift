@@ -69,6 +69,7 @@ struct ClusterObserver: Sendable {
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
     snapshot.failedAddOns = stored.failedAddOns
+    snapshot.usesCNIPlugins = plan.nodeSettings.usesCNIPlugins
     snapshot.startCommand = plan.startCommand
     snapshot.failedSidecars = status.failedSidecars
     return (status, ClusterHealth(snapshot))

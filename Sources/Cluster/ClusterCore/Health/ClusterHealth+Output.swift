@@ -34,7 +34,8 @@ extension ClusterHealth {
     if findings.contains(where: { $0.id == .notChecked }) {
       return "No problems found, but some hosts could not be checked."
     }
-    return snapshot.omitsOtherHosts ? "No problems found on this host." : "No problems found."
+    return "No problems found" + (snapshot.omitsOtherHosts ? " on this host" : "")
+      + (snapshot.usesCNIPlugins ? ", but the pod network is not tested." : ".")
   }
 
   private var storeText: String {

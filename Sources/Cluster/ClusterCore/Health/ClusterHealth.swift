@@ -54,7 +54,8 @@ public struct ClusterHealth: Sendable {
     }
     allFindings = Finding.ordered(
       ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings + ofSidecars + ofAddOns + problemFindings)
+        + apiAddressFindings + backupFindings + ofSidecars + ofAddOns + problemFindings
+        + untestedNetworkFindings)
     // What a stopped, removed host observes says nothing about the cluster.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
@@ -77,6 +78,16 @@ public struct ClusterHealth: Sendable {
   /// The correct time, as far as the hosts' clocks show it.
   var now: WallTime {
     WallTime(milliseconds: (local?.report?.time.milliseconds ?? 0) + medianClockOffset * 1000)
+  }
+
+  private var untestedNetworkFindings: [Finding] {
+    guard snapshot.usesCNIPlugins else { return [] }
+    return [
+      Finding(
+        .podNetworkNotTested, severity: .info,
+        "the pod network is not tested, because CNI plugins provide it",
+        fix: "use the plugin's own monitoring, or test a connection with 'keelson net check'")
+    ]
   }
 
   // MARK: - The store

@@ -18,6 +18,8 @@ public struct ClusterSnapshot: Sendable {
   public var failedSidecars: [Sidecar] = []
 
   public var failedAddOns: [FailedAddOn] = []
+  /// Whether CNI plugins provide the pod network, which the hosts therefore cannot test.
+  public var usesCNIPlugins = false
 
   /// An add-on whose pods do not work.
   public struct FailedAddOn: Sendable {

@@ -85,6 +85,7 @@ public struct Finding: Hashable, Sendable {
     case hostJoining = "HostJoining"
     case versionsDiffer = "VersionsDiffer"
     case notChecked = "NotChecked"
+    case podNetworkNotTested = "PodNetworkNotTested"
 
     private static let ranks = Dictionary(uniqueKeysWithValues: zip(allCases, 0...))
     var rank: Int { Self.ranks[self, default: 0] }
