@@ -116,10 +116,15 @@ class Machine:
         lab.run("ip", "link", "set", f"to-{self.name}", "down")
         lab.run("ip", "link", "delete", f"to-{self.name}")
         isolation.report_cpu_time(self.pid)
+        pods = [pod.name for pod in self.disk.glob("nodes/*/pods/*")]
         with self.holder, open(os.pidfd_open(self.pid)) as first:
             self.holder.kill()
             # The first process ends last.
-            select.select([first], [], [])
+            while not select.select([first], [], [], 0.5)[0]:
+                # SIGKILL does not end a process that a backup has frozen with cgroup v1.
+                for state in (Path(group, "freezer.state") for group in isolation.cgroups(pods)):
+                    with contextlib.suppress(FileNotFoundError, PermissionError):
+                        state.write_text("THAWED")
         self.holder = None
         for group in isolation.cgroups([pod.name for pod in self.disk.glob("nodes/*/pods/*")]):
             os.rmdir(group)
