@@ -1,5 +1,6 @@
 """Clusters on hosts with Docker's iptables rules, and with Debian's ufw and firewalld."""
 
+import contextlib
 import json
 import re
 import socket
@@ -9,6 +10,7 @@ from unittest import mock
 import lab
 import machines
 from machines import Machine
+from places import Place
 
 # Docker creates these rules when it starts.
 DOCKER = ("{0} -N DOCKER-USER; {0} -A DOCKER-USER -j RETURN; {0} -I FORWARD -j DOCKER-USER; {0} -P FORWARD DROP"
@@ -154,7 +156,8 @@ class SingleHost(Case):
                          r"(?s)cannot connect to another test pod.*keelson up --firewall-rules on")
         self.assertNotIn("KEELSON", host.run(RULESET))
         self.assertRegex(host.fails("keelson doctor >&2"), r"FAIL +pod network .*\n +-> run 'keelson up --firewall-rules on'")
-        self.assertEqual([line for line in host.traces() if "vethkp" in line or "keelson-node" in line], [])
+        # Only the two test pods of the periodic test remain.
+        self.assertEqual([line for line in host.traces() if re.search(r"vethkp(?!-)|keelson-node", line)], [])
         host.run("keelson up --firewall-rules on")
         self.assertIn("added to iptables", host.run("keelson doctor"))
         host.run("nft 'table ip own { chain input { type filter hook input priority 0; udp dport 53 drop; }; }'")
@@ -167,11 +170,18 @@ class SingleHost(Case):
         host.run("keelson down")
         self.assertIn("the cluster supervisor is not running", host.fails("keelson doctor >&2"))
 
-    @lab.slow(25)
+    @lab.slow(50)
     def test_no_process_is_started_while_nothing_changes(self):
+        def has_test_pod():
+            with contextlib.suppress(OSError), socket.create_connection(("10.244.0.0", 10260), timeout=1):
+                return True
+
         for number, firewall in enumerate([None, UFW], 1):
             host = self.machine(f"idle{number}", number, firewall)
             host.run("keelson up --members 1 --pid-file /run/supervisor.pid")
+            # The supervisor runs nft once for its test pods, and then listens in one of them.
+            with Place(f"/proc/{host.pid}/ns/net", None).entered():
+                lab.until(has_test_pod, "the test pods")
             calls = host.run("timeout 14 strace -f -r -qq -e trace=execve,openat -p $(cat /run/supervisor.pid) 2>&1 || true")
             self.assertIn("/proc/net/ip_tables_names", calls)
             # The supervisor's first check lists the IPv4 table and the IPv6 table.
@@ -186,7 +196,7 @@ class MultipleHosts(Case):
         before = node.run(RULESET)
         control.run(f"keelson init --overlay {overlay}")
         self.assertTrue(is_open(control, 6444))
-        self.assertIn("a test pod reached another pod, DNS and the API", node.join(control, "all"))
+        self.assertIn("a test pod reached another pod, pods on other hosts, DNS and the API", node.join(control, "all"))
         control.run("keelson token delete " + " ".join(re.findall(r"(?m)^[0-9a-f]{6}", control.run("keelson token list"))))
         for host in control, node:
             lab.until(lambda host=host: not is_open(host, 6444), "the port for joining hosts to close")
