@@ -75,7 +75,10 @@ class Revocation(machines.Case):
         said = self.control.run("keelson hosts remove old --force")
         lab.until(lambda: not any(map(is_open, closing)), "the connections to close", seconds=5)
         self.assertEqual([is_open(connection) for connection in staying], [True] * len(lasting))
-        self.assertEqual(self.accepted(revoked + kept), [False] * len(revoked) + [True] * len(kept))
+        self.assertEqual(self.accepted(revoked + lasting), [False] * len(revoked) + [True] * len(lasting))
+        # A server that restarts closes valid connections too.
+        lab.until(lambda: all(self.accepted(kept)), "the restarted servers to accept the valid certificates")
+        self.assertNotIn(True, self.accepted(revoked))
         return said
 
     @lab.slow(30)
