@@ -70,15 +70,22 @@ class Networks(StatusCase):
         second.run("keelson up --external-address none")
         lab.until(lambda: addresses() == "203.0.113.1", addresses)
 
-    def test_pods_work_beside_a_vpn_and_resolve_a_stub_domain(self):
+    @lab.slow(20)
+    def test_pods_reach_each_other_beside_a_vpn(self):
+        (host,) = self.machines("m1")
+        # These are the rules of a Tailscale exit node.
+        host.run("ip route add default via 10.50.0.253 table 52; ip rule add pref 5270 lookup 52"
+                 "; for net in 10.50.0.0/24 10.243.0.0/24; do ip route add throw $net table 52; done")
+        # The command fails unless its test pods reach each other, the DNS server and the API.
+        host.run("keelson up --members 1")
+        self.assertIn("a test pod reached another pod", host.run("keelson doctor", check=False))
+
+    def test_pods_resolve_a_stub_domain(self):
         (host,) = self.machines("m1")
         server = self.enterContext(subprocess.Popen(
             [lab.need("pebble-challtestsrv", "pebble"), "-defaultIPv4=192.0.2.7", "-defaultIPv6=", "-http01=", "-https01=",
              "-tlsalpn01=", f"-dns01={OWN_ADDRESS}:5353", "-management=127.0.0.1:8055"], stdout=subprocess.DEVNULL))
         self.addCleanup(server.kill)
-        # These are the rules of a Tailscale exit node.
-        host.run("ip route add default via 10.50.0.253 table 52; ip rule add pref 5270 lookup 52"
-                 "; for net in 10.50.0.0/24 10.243.0.0/24; do ip route add throw $net table 52; done")
         self.assertIn("expected DOMAIN=ADDRESS", host.fails("keelson up --dns-stub-domain corp.test"))
         host.run(f"keelson up --members 1 --dns-stub-domain corp.test={OWN_ADDRESS}:5353")
         shop.apply(host, lab.pod("a", LARGE))
