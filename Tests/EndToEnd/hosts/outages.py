@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import shop
 from machines import Machine
-from test_status import DIRECTORY, commands, failing, hung, powered_off, signal
+from test_status import DIRECTORY, commands, failing, hung, listener, powered_off, signal
 
 PODS, SERVICES = "10.244.0.0/16", "10.96.0.0/16"
 HAPROXY = "$(cat /run/keelson-ingress-*/haproxy.pid)"
@@ -81,10 +81,12 @@ def hidden(path: str) -> Fault:
 
 
 def taken_port(port: int) -> Fault:
-    # The proxy restarts haproxy at once, so it is paused until the port is taken.
-    proxy = f"$(cut -d' ' -f1 {DIRECTORY}/run/{{node}}-proxy.pid)"
-    return shell(f"kill -STOP {proxy}; kill -KILL {HAPROXY}; until busybox httpd -p {port} -h /run; do sleep 0.1; done"
-                 f"; kill -CONT {proxy}", "kill $(pidof busybox)")
+    def fault(scene: Scene) -> contextlib.AbstractContextManager:
+        # The proxy restarts haproxy immediately, so it is paused until the port is taken.
+        with hung((scene.host, f"{scene.host.name}-proxy")):
+            scene.host.run(f"kill -KILL {HAPROXY}")
+            return listener(scene.host, port)
+    return fault
 
 
 def full_disk(options: str) -> Fault:

@@ -8,7 +8,7 @@ import lab
 import shop
 from machines import API_ADDRESS, OWN_ADDRESS
 from test_external_services import alerting
-from test_status import DIRECTORY, StatusCase, commands, dropping
+from test_status import DIRECTORY, StatusCase, commands, dropping, listener
 
 CLAIM = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
          "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"}}}}
@@ -20,7 +20,7 @@ class Problems(StatusCase):
         host.run("keelson init --ingress all")
         host.kubectl("create", "service", "clusterip", "web", "--tcp=80")
         shop.store_certificate(host, *shop.certificate("shop.test", 90, 70))
-        with commands(host, "busybox httpd -p 443 -h /run", "kill $(pidof busybox)"):
+        with listener(host, 443):
             host.kubectl("create", "ingress", "shop", "--rule=shop.test/*=web:80,tls=shop")
             self.assertIn("443", self.await_findings(host, "IngressDown c1")[0]["message"])
         self.await_findings(host)

@@ -4,12 +4,14 @@ import contextlib
 import glob
 import json
 import re
+import socket
 import time
 from pathlib import Path
 
 import lab
 import machines
 from machines import API_ADDRESS, Machine
+from places import Place
 
 DIRECTORY = "/var/lib/keelson"
 
@@ -25,6 +27,14 @@ def commands(host, inject, repair):
         yield
     finally:
         host.run(repair)
+
+
+def listener(host, port):
+    """Returns a socket that occupies a TCP port of the host, as soon as that is free."""
+    def create():
+        with Place(f"/proc/{host.pid}/ns/net", None).entered(), contextlib.suppress(OSError):
+            return socket.create_server(("", port))
+    return lab.until(create, f"a free port {port}")
 
 
 @contextlib.contextmanager
